@@ -1,4 +1,5 @@
-# pando_module(FOLDER [THREADS] [DEPS module...] [LIBS target...] [TEST_DEPS module...] [TEST_LIBS target...])
+# pando_module(FOLDER [THREADS] [PARTS folder...]
+#              [DEPS module...] [LIBS target...] [TEST_DEPS module...] [TEST_LIBS target...])
 #
 # One library per folder, named after it. A module's only include root of its own is a folder with one
 # link in it, `<NAME>` -> FOLDER, so `#include "raft/raft.h"` compiles only in a module
@@ -8,6 +9,8 @@
 # `*_test.cc`, and what lies in testing/, become the test binary <NAME>_test, which may see
 # TEST_DEPS too (cmake/PandoTests.cmake);
 # `*_bench.cc` become <NAME>_bench, on Google Benchmark.
+#
+# PARTS: subfolders whose files belong to the module too.
 #
 # THREADS: its tests run several threads. They are labelled `threads`, and the target `threads` builds
 # them: in the others there is nothing for a thread sanitizer to find.
@@ -22,7 +25,7 @@ function(pando_build_quickly TARGET)
 endfunction()
 
 function(pando_module FOLDER)
-  cmake_parse_arguments(ARG "THREADS" "" "DEPS;LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
+  cmake_parse_arguments(ARG "THREADS" "" "PARTS;DEPS;LIBS;TEST_DEPS;TEST_LIBS" ${ARGN})
   cmake_path(ABSOLUTE_PATH FOLDER NORMALIZE OUTPUT_VARIABLE source_dir)
   cmake_path(GET source_dir FILENAME NAME)
   set(include_root ${CMAKE_BINARY_DIR}/include/${NAME})
@@ -31,6 +34,12 @@ function(pando_module FOLDER)
 
   file(GLOB sources CONFIGURE_DEPENDS ${source_dir}/*.cc)
   file(GLOB tests CONFIGURE_DEPENDS ${source_dir}/*_test.cc ${source_dir}/testing/*.cc)
+  foreach(part IN LISTS ARG_PARTS)
+    file(GLOB more CONFIGURE_DEPENDS ${source_dir}/${part}/*.cc)
+    list(APPEND sources ${more})
+    list(FILTER more INCLUDE REGEX "_test\\.cc$")
+    list(APPEND tests ${more})
+  endforeach()
   file(GLOB benches CONFIGURE_DEPENDS ${source_dir}/*_bench.cc)
   # main.cc is linked into a binary by whoever owns it; in the library it would meet gtest's main.
   # The same holds for allocator.cc, which would replace a sanitizer's operator new.

@@ -24,7 +24,9 @@ pando_module(core/history DEPS base model acl io LIBS absl::strings TEST_DEPS co
 pando_module(ports/peer/protocol DEPS base model codec raft io)
 pando_module(storage/wal THREADS DEPS base model codec raft io TEST_DEPS sim)
 pando_module(core/admission DEPS base model codec acl machine session io LIBS absl::btree absl::flat_hash_set)
-pando_module(core/replica DEPS base model codec acl admission raft machine session watch io
+pando_module(core/lifecycle DEPS base model io LIBS absl::btree absl::strings)
+pando_module(core/replica PARTS members requests sessions watches
+             DEPS base model codec acl admission raft machine session watch io lifecycle
              LIBS absl::flat_hash_map absl::flat_hash_set)
 find_package(leveldb REQUIRED)
 pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_map absl::flat_hash_set

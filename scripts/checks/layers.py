@@ -6,7 +6,7 @@ import re
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 GRAPHS = (ROOT / "services" / "CMakeLists.txt", ROOT / "tests" / "sim" / "CMakeLists.txt")
-LISTS = ("DEPS", "LIBS", "TEST_DEPS", "TEST_LIBS")
+LISTS = ("PARTS", "DEPS", "LIBS", "TEST_DEPS", "TEST_LIBS")
 
 # Each layer, and the others whose modules it may use. Each folder of ports/ is a layer of its own.
 BELOW = {
@@ -35,6 +35,11 @@ class Module:
     @property
     def name(self) -> str:
         return self.folder.name
+
+    @property
+    def folders(self) -> list[pathlib.Path]:
+        """The folders whose sources it compiles."""
+        return [self.folder, *(self.folder / part for part in self.lists["PARTS"])]
 
     @property
     def place(self) -> tuple[str, ...]:

@@ -7,7 +7,7 @@
 //   FAULT_READ_FILE       a file with a word: while it exists, each pread of a file whose path has
 //                         that word fails with EIO
 //   FAULT_READ_THREAD     if it is set, only the reads of the thread with that name fail
-//   FAULT_RENAME_PATH     only renames of a file from or to a path with this prefix are counted
+//   FAULT_RENAME_PATH     only renames of a file from or to a path with this text are counted
 //   FAULT_RENAME_KILLS    the process is killed just before the rename with this number, from 1
 #include <pthread.h>
 #include <sys/syscall.h>
@@ -20,7 +20,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <string_view>
 
 namespace {
 
@@ -77,11 +76,10 @@ extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
 
 extern "C" int renameat(int from_dir, const char* from, int to_dir, const char* to) noexcept {
   static std::atomic<int> count = 0;
-  const char* const prefix = std::getenv("FAULT_RENAME_PATH");
+  const char* const text = std::getenv("FAULT_RENAME_PATH");
   const char* const fatal = std::getenv("FAULT_RENAME_KILLS");
-  const bool counts =
-      prefix != nullptr && fatal != nullptr &&
-      (std::string_view(from).rfind(prefix, 0) == 0 || std::string_view(to).rfind(prefix, 0) == 0);
+  const bool counts = text != nullptr && fatal != nullptr &&
+                      (std::strstr(from, text) != nullptr || std::strstr(to, text) != nullptr);
   if (counts && ++count == std::atoi(fatal)) kill(getpid(), SIGKILL);
   return static_cast<int>(syscall(SYS_renameat2, from_dir, from, to_dir, to, 0));
 }

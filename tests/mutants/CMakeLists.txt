@@ -5,13 +5,13 @@ if(PANDO_SANITIZE OR PANDO_FUZZ)
   return()  # one build is enough
 endif()
 
-set(mutated core/session core/machine core/watch core/raft storage/wal core/replica)
+set(mutated core/session core/machine core/watch core/raft storage/wal core/lifecycle core/replica)
 set(sources)
 foreach(module IN LISTS mutated)
-  file(GLOB some CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/services/${module}/*.cc)
+  file(GLOB_RECURSE some CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/services/${module}/*.cc)
   list(APPEND sources ${some})
 endforeach()
-list(FILTER sources EXCLUDE REGEX "_(test|bench)\\.cc$")
+list(FILTER sources EXCLUDE REGEX "/testing/|_(test|bench)\\.cc$")
 
 add_executable(sim_mutants EXCLUDE_FROM_ALL main.cc ${sources})
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)

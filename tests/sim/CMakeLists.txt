@@ -1,5 +1,5 @@
 # Simulated ensembles (docs/simulation.md). scripts/sim runs many more seeds.
-pando_module(../sim DEPS base model codec raft machine recipe watch io wal replica)
+pando_module(../sim DEPS base model codec raft machine recipe watch io wal store replica)
 # With a sanitizer these tests take over ten times as long, so they run in 32 shards.
 if(PANDO_SANITIZE)
   set_property(TEST sim APPEND PROPERTY ENVIRONMENT GTEST_TOTAL_SHARDS=32 GTEST_SHARD_INDEX=0)

@@ -33,7 +33,7 @@ struct ClientContext {
 
 // Checks a keep-alive that was sent at `sent`, and that `server` has just answered with a promise.
 // A successor waits only for the logged grace, so a leader must not renew sessions for longer than
-// that after a majority has last confirmed it (replica/lease_grace.h).
+// that after a majority has last confirmed it (replica/sessions/lease_grace.h).
 inline void CheckRenewal(const SimServer& server, base::Instant sent) {
   const raft::Raft& raft = server.replica().raft();
   const machine::Machine& machine = server.replica().machine();

@@ -165,7 +165,11 @@ TEST_F(FoundingTest, AQuorumIsRecoveredOnlyWhereThereIsNone) {
   WipeAndStart(2);
   schedule_.RunFor(seconds(3));
   EXPECT_THAT(recover(1).detail, HasSubstr("no data"));
+  const model::ClusterId old = ServerOf(3).cluster();
   EXPECT_TRUE(recover(3).ok());
+  schedule_.RunFor(seconds(8));
+  EXPECT_TRUE(model::IsRestoredFrom(ServerOf(1).cluster(), old));
+  EXPECT_EQ(ServerOf(1).gauges().phase, model::Phase::kMember);
 }
 
 TEST(ConfiguredClusterId, StaysValidThroughEveryKindOfRestore) {

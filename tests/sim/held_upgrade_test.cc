@@ -1,4 +1,5 @@
-// Upgrades that are held until an administrator declares them final (replica/upgrade_hold.h).
+// Upgrades that are held until an administrator declares them final
+// (replica/members/upgrade_hold.h).
 #include <cstdint>
 #include <string>
 #include <utility>

@@ -11,7 +11,7 @@
 #include "base/rng.h"
 #include "gtest/gtest.h"
 #include "model/limits.h"
-#include "replica/session_end_pace.h"
+#include "replica/sessions/session_end_pace.h"
 #include "sim/sim_server.h"
 #include "sim/single_watch.h"
 #include "sim/testing/calls.h"

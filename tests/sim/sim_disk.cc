@@ -1,6 +1,7 @@
 #include "sim/sim_disk.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <optional>
 #include <unordered_map>
@@ -95,6 +96,10 @@ struct SimDisk::State {
   bool out_of_descriptors PANDO_GUARDED_BY(mutex) = false;
   uint64_t syncs_to_fail PANDO_GUARDED_BY(mutex) = 0;
   std::function<void(const std::string&)> probe PANDO_GUARDED_BY(mutex);
+  // These are the two directories and names of each atomic rename that is not durable yet.
+  using Entry = std::pair<std::shared_ptr<Inode>, std::string>;
+  std::vector<std::array<Entry, 2>> renames PANDO_GUARDED_BY(mutex);
+  bool has_atomic_renames PANDO_GUARDED_BY(mutex) = false;
 
   static std::shared_ptr<Inode> NewDir() {
     auto dir = std::make_shared<Inode>();
@@ -314,6 +319,9 @@ std::unique_ptr<SimDisk> SimDisk::Crash(base::Rng* rng) const {
   struct Crasher {
     base::Rng* rng;
     std::unordered_map<const Inode*, std::shared_ptr<Inode>> done;
+    // These names are parts of atomic renames, for which it is decided already whether they are
+    // kept.
+    std::map<std::pair<const Inode*, std::string>, bool> is_kept = {};
 
     std::shared_ptr<Inode> Crash(const Inode& inode) {
       std::shared_ptr<Inode>& found = done[&inode];
@@ -338,6 +346,9 @@ std::unique_ptr<SimDisk> SimDisk::Crash(base::Rng* rng) const {
         const Inode* newest = now == inode.names.end() ? nullptr : now->second.get();
         const Inode* sure = synced == inode.synced_names.end() ? nullptr : synced->second.get();
         const Inode* chosen = newest != sure && rng->Chance(odds.kept) ? newest : sure;
+        if (const auto renamed = is_kept.find({&inode, name}); renamed != is_kept.end()) {
+          chosen = renamed->second ? newest : sure;
+        }
         if (chosen != nullptr) result->names[name] = Crash(*chosen);
       }
       result->synced_names = result->names;
@@ -365,9 +376,18 @@ std::unique_ptr<SimDisk> SimDisk::Crash(base::Rng* rng) const {
   auto crashed = std::make_unique<SimDisk>();
   const base::MutexLock lock(&state_->mutex);
   Crasher crasher{.rng = rng, .done = {}};
+  for (const auto& entries : state_->renames) {
+    const bool is_kept = rng->Chance(500);
+    for (const auto& [dir, name] : entries) crasher.is_kept[{dir.get(), name}] = is_kept;
+  }
   const base::MutexLock crashed_lock(&crashed->state_->mutex);
   crashed->state_->root = crasher.Crash(*state_->root);
   return crashed;
+}
+
+void SimDisk::MakeRenamesAtomic() {
+  const base::MutexLock lock(&state_->mutex);
+  state_->has_atomic_renames = true;
 }
 
 std::unique_ptr<SimDisk> SimDisk::Kill() const {
@@ -519,6 +539,8 @@ absl::Status SimDisk::Rename(const std::string& from, const std::string& to) {
   if (replaced != nullptr && (replaced->is_dir || inode->is_dir)) return WrongKind(to);
   to_dir->names[to_name] = inode;
   from_dir->names.erase(from_name);
+  if (state_->has_atomic_renames)
+    state_->renames.push_back({{{from_dir, from_name}, {to_dir, to_name}}});
   return absl::OkStatus();
 }
 
@@ -561,6 +583,14 @@ absl::Status SimDisk::SyncDir(const std::string& dir) {
   if (inode == nullptr) return NotFound(dir);
   if (!inode->is_dir) return WrongKind(dir);
   inode->synced_names = inode->names;
+  std::erase_if(state_->renames, [&](const auto& entries) {
+    if (entries[0].first != inode && entries[1].first != inode) return false;
+    for (const auto& [parent, name] : entries) {
+      parent->synced_names.erase(name);
+      if (parent->names.contains(name)) parent->synced_names[name] = parent->names[name];
+    }
+    return true;
+  });
   return absl::OkStatus();
 }
 

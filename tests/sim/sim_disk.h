@@ -41,6 +41,10 @@ class SimDisk : public io::Disk {
   // there, but what was not synced is still not synced.
   std::unique_ptr<SimDisk> Kill() const;
 
+  // From now on, an entry that is being renamed has exactly one of its names after a power loss, as
+  // on a file system with a journal. The result of Crash or Kill does not inherit this.
+  void MakeRenamesAtomic();
+
   // Number of calls so far that change or sync something, including failed ones.
   uint64_t operations() const;
   // Allows `count` more such calls. The next one, and every call after it, fails with UNAVAILABLE.

@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "codec/key_reference.h"
 #include "machine/machine.h"
-#include "model/lineage.h"
 #include "model/machine_version.h"
 #include "model/upgrade_hold.h"
 #include "model/zookeeper.h"
@@ -87,6 +86,8 @@ class SimServer::Worker : public io::Worker {
 
 struct SimServer::Process {
   uint64_t number = 0;
+  std::optional<store::DataDir> dir;
+  std::vector<std::string> set_aside;  // These folders are deleted once the server serves.
   std::unique_ptr<Worker> worker;
   Egress egress;
   io::SharedNamespaces namespaces;
@@ -153,16 +154,20 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
   return options;
 }
 
-replica::Observer SimServer::Observer() {
+replica::Observer SimServer::Observer(store::DataDir* dir) {
   replica::Observer observer;
   observer.on_exit = [this](base::ExitStatus, const std::string& why) { stop_reason_ = why; };
-  observer.on_log_lost = [this](const std::string& why) {
-    stop_reason_ = why;
-    log_lost_ = true;
+  observer.on_restart = [this](const model::RestartCause& cause) { restart_cause_ = cause; };
+  // A disk that refuses this small write has no other effect here: the next start repeats it.
+  observer.on_cluster = [this, dir](model::ClusterId cluster) {
+    cluster_ = cluster;
+    CHECK(store::ForbidPuttingBack(disk_.get()).ok());
+    dir->JoinCluster(cluster).IgnoreError();
   };
-  observer.on_cluster = [this](model::ClusterId cluster) { cluster_ = cluster; };
-  observer.on_claimed = [this](model::ClusterId cluster) { claimed_by_ = cluster; };
-  observer.on_peer_positions = [this](const auto& positions) { peer_positions_ = positions; };
+  observer.on_claimed = [dir](model::ClusterId cluster) {
+    dir->RecordClaim(cluster).IgnoreError();
+  };
+  observer.on_peer_positions = [this](const auto& positions) { data().peer_positions = positions; };
   observer.clock = [this] {
     if (job_delay_.second > options_.raft.heartbeat) turn_clock_ = turn_clock_ + job_delay_.second;
     return turn_clock_;
@@ -178,40 +183,30 @@ bool SimServer::RepairsItself() const {
   return options_.self_repair && options_.machine_version_max >= model::kSelfRepairVersion;
 }
 
-std::unique_ptr<machine::Machine> SimServer::LoadTree() const {
-  auto machine = std::make_unique<machine::Machine>();
-  for (const auto& [key, value] : stored_.records) {
-    if (!machine->Load(key, value).ok()) return nullptr;
+std::optional<store::Started> SimServer::OpenDataDir(SimLoader::Loaded* loaded) {
+  wal::Options wal;
+  wal.segment_bytes = options_.wal_segment_bytes;
+  // As in server/data_dir/start.cc: an old copy of the data dir does not repeat a start count.
+  wal.start_count_min = static_cast<uint64_t>(schedule_->now().since_start.count() / 1'000'000);
+  wal.tail_bytes_max = options_.raft.tail_bytes_max;
+  // A successor's revision and term follow the clock only from 2026 on.
+  const base::WallTime in_2027{Wall().ms + 100'000'000'000};
+  SimLoader loader({disk_.get(), &data_, &rng_, options_.id, storage_, wal, in_2027, &upload_});
+  const absl::StatusOr<store::Started> started = store::StartDataDir(
+      disk_.get(), &loader, {RepairsItself(), std::exchange(restart_cause_, {}), Wall()});
+  if (!started.ok()) {
+    stop_reason_ = static_cast<std::string>(started.status().message());
+    return std::nullopt;
   }
-  return machine->FinishLoad(stored_.revision, stored_.digest).ok() ? std::move(machine) : nullptr;
-}
-
-// Returns false if the log does not continue the newest snapshot, or an empty tree if there is
-// none.
-bool SimServer::ReturnToSnapshot() {
-  StoredState state = stored_.snapshot != nullptr ? *stored_.snapshot : StoredState();
-  const absl::StatusOr<wal::Replayed> log = wal::Replay(disk_.get(), "wal", state.revision + 1, 0);
-  if (!log.ok() || log->contents.previous().index > state.revision) return false;
-  // The log was about to begin anew after a received state.
-  if (stored_.wal_reset && state.revision < stored_.wal_reset->first) return false;
-  state.snapshot = stored_.snapshot;
-  state.wal_reset = stored_.wal_reset;
-  state.changes.clear();
-  state.changes_bytes = 0;
-  state.changes_after = state.revision;
-  stored_ = std::move(state);
-  return true;
-}
-
-void SimServer::OnDamage(std::string why) {
-  stop_reason_ = std::move(why);
-  if (!RepairsItself()) return;
-  if (options_.on_event) options_.on_event(options_.id, "sets its data aside: " + stop_reason_);
-  const model::ClusterId cluster = has_set_aside_ ? set_aside_cluster_ : cluster_;
-  Wipe();
-  has_set_aside_ = true;
-  set_aside_cluster_ = cluster;
-  Start();
+  *loaded = std::move(loader.loaded());
+  cluster_ = loaded->dir->identity().cluster;
+  if (const model::StorageId storage = loaded->dir->identity().storage; storage != storage_) {
+    if (options_.on_event) options_.on_event(options_.id, "sets its data aside: " + loaded->damage);
+    storage_ = storage;
+    history_.clear();
+    if (options_.on_data_lost) options_.on_data_lost(options_.id);
+  }
+  return *started;
 }
 
 void SimServer::Start() {
@@ -226,40 +221,24 @@ void SimServer::Start() {
   // The disk has space during a start; it is full again right after.
   disk_->SetCapacity(std::numeric_limits<uint64_t>::max());
   written_before_start_ = written_;
-  std::unique_ptr<machine::Machine> machine = LoadTree();
-  if (machine == nullptr && RepairsItself() && ReturnToSnapshot()) machine = LoadTree();
-  if (machine == nullptr) return OnDamage("the tree is damaged");
-  if (stored_.revision && !disk_->List("wal").ok()) return OnDamage("the log is missing");
-
-  wal::Options wal_options;
-  wal_options.segment_bytes = options_.wal_segment_bytes;
-  // As in server/data_dir/start.cc: an old copy of the data dir does not repeat a start count.
-  wal_options.start_count_min =
-      static_cast<uint64_t>(schedule_->now().since_start.count() / 1'000'000);
-  wal_options.keep_from = stored_.revision + 1;
-  wal_options.tail_bytes_max = options_.raft.tail_bytes_max;
-  if (const auto reset = std::exchange(stored_.wal_reset, std::nullopt)) {
-    wal_options.reset = wal::Position{reset->first, reset->second};
-  }
-  wal::Recovered log;
-  absl::StatusOr<std::unique_ptr<wal::Wal>> wal =
-      wal::Wal::Open(disk_.get(), "wal", wal_options, base::Rng(rng_.Next()), &log);
-  if (absl::IsDataLoss(wal.status())) return OnDamage(std::string(wal.status().message()));
-  CHECK(wal.ok());
-  CHECK(log.first_on_disk <= stored_.revision + 1);
-  CHECK((*wal)->last().index >= stored_.revision);
+  SimLoader::Loaded loaded;
+  const std::optional<store::Started> started = OpenDataDir(&loaded);
+  if (!started) return;
+  wal::Recovered& log = loaded.log;
+  process->dir = std::move(loaded.dir);
+  process->set_aside = started->facts.set_aside.data;
   // Entries are synced before they are applied.
-  CHECK(history_.empty() || (*wal)->last().index >= history_.rbegin()->first);
+  CHECK(history_.empty() || loaded.wal->last().index >= history_.rbegin()->first);
 
   replica::Recovered recovered;
-  recovered.machine = std::move(machine);
-  recovered.snapshot_revision = stored_.snapshot ? stored_.snapshot->revision : model::Revision();
-  recovered.oldest_change = stored_.changes_after + 1;
+  recovered.machine = std::move(loaded.machine);
+  recovered.snapshot_revision =
+      data().stored.snapshot ? data().stored.snapshot->revision : model::Revision();
+  recovered.oldest_change = data().stored.changes_after + 1;
   recovered.formation = std::move(log.formation);
-  recovered.peer_positions = peer_positions_;
-  recovered.lost_data = has_set_aside_;
-  if (has_set_aside_) recovered.lost_cluster = set_aside_cluster_;
-  recovered.claimed_by = claimed_by_;
+  recovered.peer_positions = data().peer_positions;
+  recovered.set_aside = started->set_aside;
+  recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,
                     .previous = log.previous.index,
@@ -274,10 +253,10 @@ void SimServer::Start() {
   store_options.snapshot_at_once = recovered.snapshot_revision + 1 < log.first_on_disk;
   process->store =
       std::make_unique<SimStore>(schedule_, base::Rng(rng_.Next()), std::move(store_options),
-                                 std::exchange(stored_, {}), post);
+                                 std::exchange(data().stored, {}), post);
   process->checked_store = std::make_unique<CheckedStore>(this, process->store.get());
   process->log = std::make_unique<SimLog>(schedule_, base::Rng(rng_.Next()), disk_delay_max_,
-                                          *std::move(wal), post);
+                                          std::move(loaded.wal), post);
   process->log->SetDelay(disk_delay_min_, disk_delay_max_);
   if (options_.network != nullptr) {
     process->peers = options_.network->Join(
@@ -301,8 +280,8 @@ void SimServer::Start() {
   process->worker = std::make_unique<Worker>(this, post);
   adapters.worker = process->worker.get();
   process->replica = std::make_unique<replica::Replica>(
-      ReplicaOptions(log.start_count), std::move(recovered), std::move(adapters), Observer(),
-      base::Rng(rng_.Next()), schedule_->now());
+      ReplicaOptions(log.start_count), std::move(recovered), std::move(adapters),
+      Observer(&*process->dir), base::Rng(rng_.Next()), schedule_->now());
   process_ = std::move(process);
   ApplyDiskSpace();
   PlanTurn(schedule_->now());
@@ -311,13 +290,11 @@ void SimServer::Start() {
 void SimServer::Wipe() {
   CHECK(!running());
   disk_ = std::make_unique<SimDisk>();
-  stored_ = {};
-  peer_positions_.clear();
+  data_.clear();
   history_.clear();
   storage_ = model::StorageId(rng_.Next() | 1);
   stop_reason_.clear();
-  has_set_aside_ = false;
-  cluster_ = claimed_by_ = {};
+  cluster_ = {};
   if (options_.on_data_lost) options_.on_data_lost(options_.id);
 }
 
@@ -333,10 +310,11 @@ void SimServer::Configure(const SimServerOptions& options) {
 SimServer::Image SimServer::TakeImage() const {
   CHECK(running());
   const StoredState& stored = process_->store->stored();
+  std::map<model::StorageId, SimData> all = data_;
+  all[storage_].stored = stored;
   return {.storage = storage_,
           .disk = disk_->Kill(),
-          .stored = stored,
-          .peer_positions = peer_positions_,
+          .data = std::move(all),
           .last = std::max(process_->log->wal().last().index, stored.revision)};
 }
 
@@ -344,47 +322,27 @@ void SimServer::StartFrom(const Image& image) {
   CHECK(!running());
   storage_ = image.storage;
   disk_ = image.disk->Kill();
-  stored_ = image.stored;
-  peer_positions_ = image.peer_positions;
+  data_ = image.data;
   history_.clear();
   written_ = {};
   Start();
 }
 
-// The steps are those of server/data_dir/restore.cc.
 void SimServer::Restore(const Image& image, base::WallTime now) {
   Wipe();
-  stored_ = {.records = image.stored.records,
-             .revision = image.stored.revision,
-             .term = image.stored.term,
-             .digest = image.stored.digest};
-  const std::unique_ptr<machine::Machine> machine = LoadTree();
-  const uint64_t origin = model::OriginOf(machine->cluster(), stored_.digest);
-  const machine::Applied reset = machine->ResetForNewEnsemble(
-      stored_.revision + model::kRestoreRevisionGap, origin, /*keep_sessions=*/false);
-  for (const model::RecordWrite& record : reset.delta.Copy()) {
-    if (record.value) {
-      stored_.records[record.key] = *record.value;
-    } else {
-      stored_.records.erase(record.key);
-    }
-  }
-  stored_.revision = machine->applied() + model::RevisionsSkippedAt(now);
-  stored_.changes_after = stored_.revision;
-  stored_.digest = machine->digest();
-  stored_.wal_reset = {stored_.revision, stored_.term};
-  stored_.snapshot = std::make_shared<const StoredState>(stored_);
-  CHECK(disk_->MakeDir("wal").ok());
+  data() = RestoreData(image.stored(), {}, now);
+  CHECK(CreateSimDataDir(disk_.get(), ".", {options_.id, storage_, {}}).ok());
 }
 
 bool SimServer::KnowsToBeOld(const Image& image) const {
-  return std::any_of(peer_positions_.begin(), peer_positions_.end(), [&](const auto& position) {
-    return position.storage == image.storage && position.revision > image.last;
-  });
+  return data_.contains(storage_) &&
+         std::ranges::any_of(data_.at(storage_).peer_positions, [&](const auto& position) {
+           return position.storage == image.storage && position.revision > image.last;
+         });
 }
 
 bool SimServer::DamageLog(Entries entries) {
-  const StoredState& stored = running() ? process_->store->stored() : stored_;
+  const StoredState& stored = running() ? process_->store->stored() : data().stored;
   const absl::StatusOr<wal::Replayed> log = wal::Replay(disk_.get(), "wal", model::Revision(1), 0);
   if (!log.ok() || stored.wal_reset || log->contents.empty()) return false;
   const wal::Contents& contents = log->contents;
@@ -408,7 +366,7 @@ bool SimServer::DamageLog(Entries entries) {
 bool SimServer::DamageLastBatch() {
   CHECK(!running());
   const absl::StatusOr<wal::Replayed> log = wal::Replay(disk_.get(), "wal", model::Revision(1), 0);
-  if (!log.ok() || log->torn || log->contents.empty() || stored_.wal_reset) return false;
+  if (!log.ok() || log->torn || log->contents.empty() || data().stored.wal_reset) return false;
   const wal::Segment& segment = log->segments.back();
   const std::string path = "wal/" + segment.name.ToString();
   const std::unique_ptr<io::File> file = disk_->Open(path, io::OpenMode::kRead).value();
@@ -418,7 +376,7 @@ bool SimServer::DamageLastBatch() {
   if (!last) return false;
   const wal::Contents::Extent& newest = log->contents.Find(log->contents.last().index);
   if (newest.place == wal::BatchPlace{segment.name.first, last->offset}) {
-    if (newest.first <= stored_.revision) return false;
+    if (newest.first <= data().stored.revision) return false;
     history_.erase(history_.lower_bound(newest.first), history_.end());
   }
   disk_->FlipBit(path, last->offset + rng_.Below(wal::kHeaderBytes + last->body.size()), 3);
@@ -427,12 +385,12 @@ bool SimServer::DamageLastBatch() {
 
 bool SimServer::DeleteLog() {
   CHECK(!running());
-  return stored_.revision && disk_->DeleteTree("wal").ok();
+  return data().stored.revision && disk_->DeleteTree("wal").ok();
 }
 
 bool SimServer::DamageTree() {
   CHECK(!running());
-  for (auto& [key, value] : stored_.records) {
+  for (auto& [key, value] : data().stored.records) {
     if (value.empty()) continue;
     value[rng_.Below(value.size())] ^= 1;
     return true;
@@ -466,7 +424,7 @@ void SimServer::LosePower() { Crash(true); }
 void SimServer::Crash(bool lose_power) {
   CHECK(running());
   if (options_.network != nullptr) options_.network->Leave(host(), lose_power);
-  stored_ = process_->store->Crash();
+  data().stored = process_->store->Crash();
   process_.reset();
   disk_ = lose_power ? disk_->Crash(&rng_) : disk_->Kill();
 }
@@ -502,15 +460,14 @@ void SimServer::Turn() {
     process->replica->Handle(schedule_->now(), Wall(), std::move(event));
   }
   process->replica->Flush(schedule_->now(), Wall());
-  if (!stop_reason_.empty()) {
+  if (!stop_reason_.empty()) return Kill();
+  if (!std::holds_alternative<std::monostate>(restart_cause_)) {
     Kill();
-    if (std::exchange(log_lost_, false)) OnDamage(stop_reason_);
-    return;
+    return Start();
   }
-  if (has_set_aside_) {
-    const replica::Gauges now = gauges();
-    has_set_aside_ = now.rejoining || !now.not_serving.empty();
-    if (!has_set_aside_ && options_.on_repaired) options_.on_repaired(options_.id);
+  if (!process->set_aside.empty() && gauges().not_serving.empty()) {
+    CHECK(store::DeleteSetAside(disk_.get(), std::exchange(process->set_aside, {})).ok());
+    if (options_.on_repaired) options_.on_repaired(options_.id);
   }
   const base::Instant next = process->replica->NextDeadline();
   if (next == base::kNever) return;

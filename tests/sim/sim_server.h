@@ -1,8 +1,7 @@
 // SimServer: one server under virtual time: the real replica and the real WAL on a simulated disk
 // and store. It can be killed or lose power at any moment, and be started again.
 //
-// Like pandod, it rebuilds a damaged tree from its snapshot and its log if they suffice, and
-// otherwise sets its data aside and starts without.
+// It starts, repairs itself and becomes a successor by the same steps as pandod (sim_loader.h).
 //
 // Checks across all restarts that a revision applied again gives the same digest and the same
 // changes, and that applied entries are never lost.
@@ -16,6 +15,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +32,7 @@
 #include "sim/network.h"
 #include "sim/schedule.h"
 #include "sim/sim_disk.h"
+#include "sim/sim_loader.h"
 #include "sim/sim_log.h"
 #include "sim/sim_store.h"
 
@@ -88,10 +89,11 @@ class SimServer {
 
   // A copy of the data dir, as from the snapshot of a virtual machine.
   struct Image {
+    const StoredState& stored() const { return data.at(storage).stored; }
+
     model::StorageId storage;
     std::shared_ptr<const SimDisk> disk;
-    StoredState stored;
-    std::vector<io::PeerPosition> peer_positions;
+    std::map<model::StorageId, SimData> data;
     model::Revision last;  // no entry in its log is newer
   };
 
@@ -117,6 +119,8 @@ class SimServer {
   // Replaces the data dir by one that is restored from a backup of `image`, for a new ensemble.
   // `now` is by this server's clock. REQUIRES: the server is not running.
   void Restore(const Image& image, base::WallTime now);
+  // Gives the server the backup for an io::Restore.
+  void Upload(const Image& image) { upload_ = image.stored(); }
   // Returns true if this server has saved that the one of `image` has more than that.
   bool KnowsToBeOld(const Image& image) const;
   // Flips a bit in a batch of the log other than the last, whose damage would look like a torn
@@ -193,10 +197,9 @@ class SimServer {
   struct Process;
 
   bool RepairsItself() const;
-  // Returns null if the tree is damaged.
-  std::unique_ptr<machine::Machine> LoadTree() const;
-  bool ReturnToSnapshot();
-  void OnDamage(std::string why);
+  // Returns nullopt, and sets the stop reason, if the start is refused.
+  std::optional<store::Started> OpenDataDir(SimLoader::Loaded* loaded);
+  SimData& data() { return data_[storage_]; }
   void Crash(bool lose_power);
   void PlanTurn(base::Instant at);
   void Turn();
@@ -204,7 +207,7 @@ class SimServer {
   void Applied(const io::StoreWrite& write);
   void ApplyDiskSpace();
   model::ServerId host() const { return options_.host ? options_.host : options_.id; }
-  replica::Observer Observer();
+  replica::Observer Observer(store::DataDir* dir);
   replica::Options ReplicaOptions(model::StartCount start) const;
 
   Schedule* const schedule_;
@@ -212,13 +215,10 @@ class SimServer {
   SimServerOptions options_;
   model::StorageId storage_;
   std::unique_ptr<SimDisk> disk_;
-  StoredState stored_;  // while the server is not running
-  std::vector<io::PeerPosition> peer_positions_;
-  bool has_set_aside_ = false;
+  std::map<model::StorageId, SimData> data_;
+  StoredState upload_;
   model::ClusterId cluster_;  // as in the file `identity`
-  model::ClusterId set_aside_cluster_;
-  model::ClusterId claimed_by_;
-  bool log_lost_ = false;  // as the replica has just been told
+  model::RestartCause restart_cause_;
   model::Revision written_;
   model::Revision written_before_start_;
   std::unique_ptr<Process> process_;

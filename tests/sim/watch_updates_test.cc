@@ -1,5 +1,5 @@
 // How a single server carries out the requests of a multiplexed stream, through the real replica.
-#include "replica/watch_updates.h"
+#include "replica/watches/watch_updates.h"
 
 #include <memory>
 #include <optional>

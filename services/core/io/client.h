@@ -60,10 +60,21 @@ struct Administer {
   model::Revision config;
 };
 
-// Founds the ensemble, unless it exists (replica/bootstrap.h). Returns the Membership.
+// Founds the ensemble, unless it exists (replica/members/bootstrap.h). Returns the Membership.
 struct Bootstrap {};
-// Makes this server go on without the other voters (replica/quorum_recovery.h). Has no result.
+// Makes this server go on without the other voters (replica/members/successions.h). Has no result.
 struct RecoverQuorum {};
+// These two have no result either. Their fields are those of the requests in cluster.proto.
+struct Restore {
+  model::StorageId storage;
+  uint64_t upload = 0;
+  std::vector<model::Member> additional_members = {};
+  model::Revision above = {};
+};
+struct FollowSuccessor {
+  model::StorageId storage;
+  model::ClusterId successor;
+};
 
 // Returns this server's watches, except those of the ZooKeeper port, as InspectedWatches.
 struct InspectWatches {
@@ -95,7 +106,7 @@ struct Request {
   bool by_administrator = false;
   std::variant<model::Command, model::Query, KeepAlive, LargeWalk, TakeBackup, GetStatus,
                GetMembers, GetDigest, Administer, InspectWatches, InspectActivity, ReadHistory,
-               Bootstrap, RecoverQuorum>
+               Bootstrap, RecoverQuorum, Restore, FollowSuccessor>
       body;
 };
 

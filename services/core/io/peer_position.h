@@ -1,5 +1,5 @@
 // PeerPosition: how far the log of another member is known to reach. A member that starts again
-// with a shorter log runs on an old copy of its data directory (replica/peer_positions.h).
+// with a shorter log runs on an old copy of its data directory (replica/members/peer_positions.h).
 #ifndef PANDO_IO_PEER_POSITION_H_
 #define PANDO_IO_PEER_POSITION_H_
 

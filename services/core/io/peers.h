@@ -140,8 +140,9 @@ struct AnnounceReply {
   bool recorded = false;     // false: a different storage or list is recorded, permanently
 };
 
-// An operator has asked the sender to found the ensemble (replica/bootstrap.h). Older servers
-// cannot decode these two, so they go only to servers that support model::kLeaseGraceVersion.
+// An operator has asked the sender to found the ensemble (replica/members/bootstrap.h). Older
+// servers cannot decode these two, so they go only to servers that support
+// model::kLeaseGraceVersion.
 struct BootstrapRequest {
   model::ClusterId cluster;  // as in the sender's configuration; may be none
   bool all_agreed = false;   // every server of the sender's list has replied that it can take part
@@ -166,7 +167,7 @@ struct PeerHello {
   model::StorageId storage;
   model::StartCount start;
   model::ClusterId cluster;  // none: not known yet
-  uint64_t origin = 0;       // tells how its ensemble began (replica/origin.h); 0: unknown
+  uint64_t origin = 0;       // tells how its ensemble began (lifecycle/origin.h); 0: unknown
   // As recovered at the start. They reveal a log that has lost entries.
   model::Term term;
   model::Revision last;

@@ -2,6 +2,12 @@
 
 namespace pando::replica {
 
+lifecycle::Origin OriginOf(const machine::Machine& machine) {
+  if (machine.is_restored()) return {.number = machine.origin(), .is_restored = true};
+  const std::optional<model::Stat> root = machine.StatOf("/");
+  return {.number = root ? static_cast<uint64_t>(root->ctime.ms) : 0};
+}
+
 AppliedState::AppliedState(std::shared_ptr<Contents> contents)
     : contents_(std::move(contents)), namespaces_(machine().namespaces()) {
   CopySessions();
@@ -32,9 +38,8 @@ AppliedState::Summary AppliedState::summary() const {
   const machine::Machine& machine = *contents_->machine;
   return {.applied = machine.applied(),
           .cluster = machine.cluster(),
-          .origin = machine.origin(),
           .just_restored =
-              machine.origin() != 0 && !machine.cluster() && machine.membership().members.empty(),
+              machine.is_restored() && !machine.cluster() && machine.membership().members.empty(),
           .version = machine.version(),
           .lease_grace_ms = machine.lease_grace_ms(),
           .move = machine.move(),

@@ -20,6 +20,7 @@
 #include "base/check.h"
 #include "base/time.h"
 #include "codec/record.h"
+#include "lifecycle/origin.h"
 #include "machine/machine.h"
 #include "model/ids.h"
 #include "model/move.h"
@@ -27,6 +28,8 @@
 #include "watch/streams.h"
 
 namespace pando::replica {
+
+lifecycle::Origin OriginOf(const machine::Machine& machine);
 
 class AppliedState {
  public:
@@ -45,7 +48,6 @@ class AppliedState {
   struct Summary {
     model::Revision applied;
     model::ClusterId cluster;
-    uint64_t origin = 0;
     // The state is from a backup, and has neither a cluster id nor members yet.
     bool just_restored = false;
     uint32_t version = 0;
@@ -79,6 +81,8 @@ class AppliedState {
     return contents_->streams;
   }
   void ReplaceMachine(std::unique_ptr<machine::Machine> machine);
+  // Called when the machine has applied the ensemble's first command.
+  void UpdateOrigin() { origin_ = OriginOf(machine()); }
   // Updates the copy of a session that the machine has opened, changed or ended.
   void UpdateSession(model::SessionId id);
   // Returns true if the machine's namespaces have changed since the last call.
@@ -97,6 +101,7 @@ class AppliedState {
   model::ClusterId cluster() const {
     return summary_before_job_ ? summary_before_job_->cluster : contents_->machine->cluster();
   }
+  const lifecycle::Origin& origin() const { return origin_; }
   uint32_t version() const {
     return summary_before_job_ ? summary_before_job_->version : contents_->machine->version();
   }
@@ -118,6 +123,7 @@ class AppliedState {
   void CopySessions();
 
   const std::shared_ptr<Contents> contents_;
+  lifecycle::Origin origin_ = OriginOf(*contents_->machine);
   // Set exactly while the state is on the worker.
   std::optional<Summary> summary_before_job_;
   // A copy of the machine's sessions. It is kept up to date all the time: copying it at the start

@@ -81,7 +81,7 @@ bool Applier::ApplyNext() {
     case model::EntryKind::kCommand: {
       model::Command& command = command_;
       if (!codec::DecodeCommand(entry.payload, &command)) break;
-      if (Is(model::Mutant::kLocalClockApplied)) command.stamp = ctx_.wall;
+      if (Is(model::Mutant::kLocalClockApplied)) command.stamp = ctx_.wall();
       if (const auto* set = std::get_if<model::SetMachineVersion>(&command.body)) {
         OnMachineVersion(entry.index, set->version);
         if (ctx_.stopped()) return false;
@@ -143,8 +143,8 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
                      const model::Command* command) {
   CHECK(ctx_.state.applied() == entry.index);
   ctx_.ensemble_time.Observe(ctx_.state.machine().stamp(), ctx_.state.machine().clock_offset_ms(),
-                             ctx_.now,
-                             !ctx_.IsLeader() && ctx_.serving.state() == Serving::State::kServing);
+                             ctx_.now(),
+                             !ctx_.IsLeader() && ctx_.serving->state() == Serving::State::kServing);
   const bool namespaces_changed = ctx_.state.UpdateNamespaces();
   if (namespaces_changed) ctx_.PublishNamespaces();
   ctx_.state.streams().Publish(entry.index, applied.changes);
@@ -177,9 +177,9 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
 void Applier::ChargeNamespace(const model::Command& command, const model::Reply& reply,
                               bool has_changes) {
   const model::Namespaces& namespaces = ctx_.state.namespaces();
-  ctx_.limiter.Advance(ctx_.now);
+  ctx_.limiter.Advance(ctx_.now());
   if (command.source != parts_.forwarding.pending().source()) {
-    if (ctx_.serving.state() != Serving::State::kServing) return;
+    if (ctx_.serving->state() != Serving::State::kServing) return;
     if (const std::optional<admission::Demand> demand = admission::DemandOf(namespaces, command)) {
       ctx_.limiter.OnOthersWrite(*demand, ctx_.raft.membership().members.size());
     }

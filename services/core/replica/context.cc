@@ -9,9 +9,8 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
-#include "model/lineage.h"
 #include "model/machine_version.h"
-#include "model/mutant.h"
+#include "replica/members/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -25,31 +24,21 @@ model::Revision LastWrite(const std::vector<model::Entry>& entries) {
   return last == entries.rend() ? model::Revision() : last->index;
 }
 
-// Returns true if this server is an ensemble of one that can start without the formation. A server
-// whose flags name only itself may have founded an ensemble that has grown since, and then have
-// lost its data. So a server without data goes through the formation like any other, which gives
-// its former peers time to connect (replica/founding.h).
-bool LeadsAtOnce(const Options& options, const Adapters& adapters, const Recovered& recovered) {
-  if (options.initial_membership.members.size() != 1 || recovered.lost_data) return false;
-  if (recovered.raft.vote == options.id) return true;
-  return !options.needs_bootstrap && (!options.self_repair || adapters.peers == nullptr);
+lifecycle::StoredFacts FactsOf(const Recovered& recovered) {
+  return {.cluster = recovered.machine->cluster(),
+          .is_restored = recovered.machine->is_restored(),
+          .members = recovered.machine->membership(),
+          .formation = recovered.formation,
+          .term = recovered.raft.term,
+          .vote = recovered.raft.vote,
+          .knows_peers = !recovered.peer_positions.empty(),
+          .set_aside = recovered.set_aside};
 }
 
-// Completes Raft's recovered state with the applied revision and the membership. The membership is
-// the machine's. If the machine has none, it consists of the servers that have formed the ensemble,
-// or of this server alone. It stays empty while this server has yet to form or join an ensemble.
-raft::Recovered WithMembership(const Options& options, const Adapters& adapters,
-                               const Recovered& recovered, raft::Recovered raft) {
-  const machine::Machine& machine = *recovered.machine;
-  raft.applied = machine.applied();
-  if (!machine.membership().members.empty()) {
-    raft.membership = machine.membership();
-  } else if (recovered.formation && recovered.formation->complete) {
-    raft.membership = recovered.formation->members;
-  } else if (LeadsAtOnce(options, adapters, recovered)) {
-    raft.membership = options.initial_membership;
-  }
-  return raft;
+raft::Recovered TakeLog(Recovered* recovered, model::Membership first_membership) {
+  recovered->raft.applied = recovered->machine->applied();
+  recovered->raft.membership = std::move(first_membership);
+  return std::move(recovered->raft);
 }
 
 raft::Config RaftConfig(const Options& options) {
@@ -76,54 +65,65 @@ Adapters WithNamespaces(Adapters adapters, io::SharedNamespaces* otherwise) {
 Context::Context(Options given_options, Recovered* recovered, Adapters given_adapters,
                  Observer given_observer, base::Rng given_rng, base::Instant start,
                  watch::Streams::Sink* sink)
+    : Context(std::move(given_options), FactsOf(*recovered), recovered, std::move(given_adapters),
+              std::move(given_observer), given_rng, start, sink) {}
+
+Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Recovered* recovered,
+                 Adapters given_adapters, Observer given_observer, base::Rng given_rng,
+                 base::Instant start, watch::Streams::Sink* sink)
     : options(WithSelf(std::move(given_options))),
       adapters(WithNamespaces(std::move(given_adapters), &own_namespaces)),
       observer(std::move(given_observer)),
       rng(given_rng),
       started(start),
-      recovered_term(recovered->raft.term),
       recovered_last(recovered->raft.previous + recovered->raft.entries.size()),
       last_recovered_write(LastWrite(recovered->raft.entries)),
-      now(start),
+      succession_error(recovered->succession_error),
       raft(RaftConfig(options),
-           WithMembership(options, adapters, *recovered, std::move(recovered->raft)),
-           base::Rng(rng.Next()), now),
+           TakeLog(recovered,
+                   lifecycle::FirstMembership(options, stored, adapters.peers != nullptr)),
+           base::Rng(rng.Next()), start),
       state(std::make_shared<AppliedState::Contents>(
           std::move(recovered->machine), sink, recovered->oldest_change, options.watch_no_leader,
           recovered->kept.get())),
-      lost_data(recovered->lost_data && !Is(model::Mutant::kLostDataFounds)),
-      claimed_by(recovered->claimed_by),
-      was_bootstrapped(recovered->formation.has_value()),
+      life({options, stored, !raft.membership().members.empty()}),
+      guesses({stored.set_aside.value_or(model::ClusterId()), recovered->claimed_by}),
       lanes(options.lane_unread_bytes_max, adapters.memory),
-      serving(silence_max(), options.stall_timeout),
+      serving({silence_max(), options.stall_timeout}),
       budget(observer.clock, options.raft.heartbeat / 5),
       limiter(options.fair_namespaces) {
   CHECK(options.id);
   CHECK(options.storage);
   CHECK(options.start);
-  const size_t founders = options.initial_membership.members.size();
-  // If the flags name only this server, and it has a term but no membership, it has followed a
-  // leader. So its ensemble has other members, and its own data was lost. A restored server has
-  // the term of its backup instead.
-  lost_data |= founders == 1 && raft.membership().members.empty() && raft.term() &&
-               state.summary().origin == 0;
-  if (raft.membership().members.empty() && founders > 0 && !lost_data) {
-    forming.emplace(options.id, options.initial_membership,
-                    recovered->formation.value_or(model::Formation()));
-  }
-  ensemble_time.Observe(state.machine().stamp(), state.machine().clock_offset_ms(), now, false);
+  ensemble_time.Observe(state.machine().stamp(), state.machine().clock_offset_ms(), now_, false);
   PublishNamespaces();
   PublishVersion();
 }
 
 bool Context::IsMember(const io::PeerHello& hello) const {
-  const model::Member* member = raft.membership().Find(hello.id);
-  return member != nullptr &&
-         (member->storage == hello.storage || Is(model::Mutant::kWipedMemberVotes));
+  return lifecycle::IsMemberOf(raft.membership(), hello);
+}
+
+lifecycle::Standing Context::standing() const {
+  return {.flags = options,
+          .members = raft.membership(),
+          .cluster = state.cluster(),
+          .origin = state.origin(),
+          .last = LastKnown(),
+          .last_term = raft.last_term(),
+          .version = state.version(),
+          .leads = IsLeader(),
+          .was_bootstrapped = life->was_bootstrapped()};
+}
+
+// The leader proposes the common version, but this server may not have applied it yet.
+uint32_t Context::ReachedVersion() const {
+  const uint32_t common = raft.membership().members.empty() ? 0 : CommonVersion(raft.membership());
+  return std::max({state.version(), common, uint32_t{1}});
 }
 
 const model::Membership& Context::KnownMembers() const {
-  return forming ? forming->state().members : raft.membership();
+  return life->forming() != nullptr ? life->forming()->state().members : raft.membership();
 }
 
 std::vector<model::ServerId> Context::Voters() const {
@@ -134,57 +134,27 @@ std::vector<model::ServerId> Context::Voters() const {
   return voters;
 }
 
-std::string Context::DescribeClaim() const {
-  const std::string id = model::ClusterIdText(claimed_by);
-  const std::string claim =
-      absl::StrCat("a server of the ensemble ", id, " has called this server, but ");
-  if (options.cluster) {
-    return absl::StrCat(claim, "--cluster-id names ", model::ClusterIdText(options.cluster),
-                        ". Check which of the two this server belongs to");
-  }
-  return absl::StrCat(claim,
-                      "no server of --initial-cluster or --join vouches for that ensemble. If this "
-                      "server belongs to "
-                      "it, start it with --cluster-id ",
-                      id,
-                      ". Otherwise remove this address from that ensemble, and start this server "
-                      "again on an empty directory");
-}
-
 std::string Context::DescribeNotServing() const {
-  if (shutting_down) return "the server is stopping";
-  if (raft.leader()) return serving.reason();
-  std::string text = serving.reason();
-  if (lost_data) {
-    text =
-        "this server has lost its data, and waits to get it back from a leader: that takes a "
-        "majority of the voters with their data intact";
-  } else if (forming && !MayForm()) {
-    text =
-        "this server has no data, and waits to get it from the leader of its ensemble. Check that "
-        "its volume is mounted. If the ensemble is new, found it with `pando bootstrap`";
-  } else if (forming && IsClaimed() && forming->Missing().empty()) {
-    return DescribeClaim();
-  } else if (forming) {
-    text = forming->DescribeMissing();
-  } else if (!founded_again.empty()) {
+  if (shutting_down_) return "the server is stopping";
+  if (raft.leader()) return serving->reason();
+  std::string text = life->DescribeWait(standing(), *guesses, now_);
+  const bool is_explained = life->has_lost_data() || life->forming() != nullptr;
+  if (!is_explained && !founded_again->empty()) {
     text = absl::StrCat(
-        "server ", founded_again.begin()->value(),
+        "server ", founded_again->begin()->value(),
         " belongs to another ensemble that was founded with the same --cluster-id, as happens if "
         "`pando bootstrap` runs while the volumes are not mounted. Start all servers on the "
         "volumes of the ensemble that you want to keep");
-  } else if (raft.doubts_tail() && serving.state() == Serving::State::kNoLeader) {
+  } else if (!is_explained && raft.doubts_tail() && serving->state() == Serving::State::kNoLeader) {
     text =
         "the server knows no leader, and the last write to its log was incomplete or damaged: "
         "start all voters with their data, since one of them may have the only copy of that write. "
         "If a voter's data is lost for good, stop this server and delete wal/doubtful-tail-* in "
         "its data directory, which may lose that write";
-  } else if (!options.join_addresses.empty() && !state.cluster() && !claimed_by) {
-    text =
-        "this server has no data, and waits for a server of its --join to add it to their "
-        "ensemble. Check that those servers run and have a leader";
   }
-  return claimed_by && !state.cluster() ? absl::StrCat(text, "; ", DescribeClaim()) : text;
+  if (text.empty()) text = serving->reason();
+  if (guesses->claimed_by() && !state.cluster()) text += "; " + guesses->DescribeClaim(options);
+  return text;
 }
 
 // NO_LEADER is the reason on which all clients turn to another server.
@@ -232,20 +202,14 @@ void Context::LogEvent(const std::string& event) const {
 }
 
 void Context::Warn(const std::string& warning) {
-  absl::erase_if(warned_, [this](const auto& one) { return now >= one.second + kWarningInterval; });
-  if (warned_.emplace(warning, now).second && observer.on_warning) observer.on_warning(warning);
+  absl::erase_if(warned_,
+                 [this](const auto& one) { return now_ >= one.second + kWarningInterval; });
+  if (warned_.emplace(warning, now_).second && observer.on_warning) observer.on_warning(warning);
 }
 
-void Context::StopToRepair(const std::string& why) {
-  if (!observer.on_log_lost) return Stop(base::ExitStatus::kWrongData, why);
-  if (!std::exchange(stopped_, true)) observer.on_log_lost(why);
-}
-
-void Context::StopToRecoverQuorum(const model::Membership& members) {
-  if (!observer.on_quorum_lost) {
-    return Stop(base::ExitStatus::kWrongData, "this program cannot recover a quorum");
-  }
-  if (!std::exchange(stopped_, true)) observer.on_quorum_lost(members);
+void Context::Restart(const model::RestartCause& cause) {
+  if (!observer.on_restart) return Stop(base::ExitStatus::kWrongData, "the server must restart");
+  if (!std::exchange(stopped_, true)) observer.on_restart(cause);
 }
 
 void Context::Stop(base::ExitStatus status, const std::string& why) {

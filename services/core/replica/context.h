@@ -1,8 +1,8 @@
 // Context holds what all parts of a replica share: the time, Raft, the replicated state, and the
-// ways to reach clients, other servers and the operator. A field that only one part changes belongs
-// in that part and not here.
+// ways to reach clients, other servers and the operator. Each field is a constant, or an object
+// that keeps its own invariants, or has one owner, which alone can change it.
 //
-// Invariant: `now` never decreases. Once stopped() or `shutting_down` is true, it stays true.
+// Invariant: now() never decreases. Once stopped() or shutting_down() is true, it stays true.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_CONTEXT_H_
@@ -22,6 +22,8 @@
 #include "base/time.h"
 #include "io/peers.h"
 #include "io/shared_namespaces.h"
+#include "lifecycle/guesses.h"
+#include "lifecycle/lifecycle.h"
 #include "model/ids.h"
 #include "model/machine_version.h"
 #include "model/membership.h"
@@ -29,17 +31,21 @@
 #include "raft/raft.h"
 #include "replica/applied_state.h"
 #include "replica/ensemble_time.h"
-#include "replica/formation.h"
-#include "replica/joins.h"
-#include "replica/lanes.h"
 #include "replica/observer.h"
 #include "replica/options.h"
-#include "replica/recent_load.h"
+#include "replica/owned.h"
+#include "replica/requests/lanes.h"
+#include "replica/requests/recent_load.h"
 #include "replica/serving.h"
+#include "replica/sessions/joins.h"
 #include "replica/turn_budget.h"
 #include "watch/streams.h"
 
 namespace pando::replica {
+
+class Founding;
+class PeerDirectory;
+class Replica;
 
 class Context {
  public:
@@ -47,6 +53,11 @@ class Context {
   Context(Options given_options, Recovered* recovered, Adapters given_adapters,
           Observer given_observer, base::Rng given_rng, base::Instant start,
           watch::Streams::Sink* sink);
+
+  // These are the monotonic time and the wall time of the current Handle or Flush.
+  base::Instant now() const { return now_; }
+  base::WallTime wall() const { return wall_; }
+  bool shutting_down() const { return shutting_down_; }
 
   // --- This server's place in the ensemble ----------------------------------------------------
 
@@ -68,17 +79,12 @@ class Context {
   // The servers to connect to: those of the membership, or of the ensemble that is forming.
   const model::Membership& KnownMembers() const;
   std::vector<model::ServerId> Voters() const;
-  // Returns true if this server may take part in a formation now. A restore is a command too.
-  bool MayForm() const {
-    return !options.needs_bootstrap || now < bootstrap_until || state.summary().origin != 0;
-  }
-  // Returns true if an ensemble has called that may be this server's own.
-  bool IsClaimed() const { return claimed_by && !options.cluster; }
-  // Returns a sentence that names `claimed_by`, and says what the operator can do.
-  std::string DescribeClaim() const;
-  // Returns true if the ensemble's machine version lets the leader replace and promote members by
-  // itself, and lets the members exchange HealthReports.
-  bool HasSelfRepairVersion() const { return state.summary().version >= model::kSelfRepairVersion; }
+  lifecycle::Standing standing() const;
+  // Returns the version that the ensemble runs, or to which any leader raises it. This is also
+  // known to a server that has restarted and not applied its log yet.
+  uint32_t ReachedVersion() const;
+  // Returns true if all members have `feature` (model/machine_version.h), and will keep it.
+  bool Supports(uint32_t feature) const { return ReachedVersion() >= feature; }
   // A server that has been silent for this long is taken to be gone.
   base::Duration silence_max() const {
     return std::max<base::Duration>(std::chrono::seconds(1), options.raft.election_max);
@@ -95,7 +101,7 @@ class Context {
   // Returns true if the requests that need the state are refused instead of waiting for it, because
   // the server is shutting down or a job has stalled on the worker.
   bool RefusesAll() const {
-    return shutting_down || (state.on_worker() && serving.state() == Serving::State::kStalled);
+    return shutting_down_ || (state.on_worker() && serving->state() == Serving::State::kStalled);
   }
   // Returns the error for a request that is refused because this server does not serve.
   model::Error NotServing() const;
@@ -120,10 +126,8 @@ class Context {
   // Reports a warning to the operator. The same text is reported at most once a minute.
   void Warn(const std::string& warning);
   void Stop(base::ExitStatus status, const std::string& why);
-  // Stops the replica, and asks the driver to start this server again without its data.
-  void StopToRepair(const std::string& why);
-  // Stops the replica, and asks the driver to restore an ensemble of `members` from its data.
-  void StopToRecoverQuorum(const model::Membership& members);
+  // Stops the replica, and asks the driver to start this server again.
+  void Restart(const model::RestartCause& cause);
   bool stopped() const { return stopped_; }
 
   // `adapters.namespaces` points to this object if the driver has not provided one.
@@ -133,46 +137,40 @@ class Context {
   const Observer observer;
   base::Rng rng;
 
-  // The time at which this process started, and the term and last log index that it found on disk.
+  // The time at which this process started, and the last log index that it found on disk.
   const base::Instant started;
-  const model::Term recovered_term;
   const model::Revision recovered_last;
   // The index of the last command in the log at the start; none if the log had no command.
   const model::Revision last_recovered_write;
-  // The monotonic time and the wall time of the current Handle or Flush.
-  base::Instant now;
-  base::WallTime wall;
+  const std::string succession_error;  // as in Recovered
 
   raft::Raft raft;
   AppliedState state;
   EnsembleTime ensemble_time;
-  // Set while this server takes part in forming a new ensemble. It is not set if the ensemble is
-  // formed, or if this server joins an existing one.
-  std::optional<Forming> forming;
-  // This server knows that a member with its id had another data directory, and it has not replaced
-  // that member yet.
-  bool lost_data;
-  // The last ensemble whose call this server has refused while it belonged to none
-  // (replica/vouching.h). Unless the configuration names another ensemble, it may be this server's
-  // own, and this server founds nothing.
-  model::ClusterId claimed_by;
-  // The members whose last call came from another ensemble with this cluster id (origin.h).
-  absl::btree_set<model::ServerId> founded_again;
-  // Whether this server has ever taken part in a bootstrap with its present data, and until when it
-  // does so now (replica/bootstrap.h).
-  bool was_bootstrapped;
-  base::Instant bootstrap_until;
+  Owned<lifecycle::Lifecycle, Founding> life;
+  Owned<lifecycle::Guesses, PeerDirectory> guesses;
+  // The members whose last call came from another ensemble with this cluster id.
+  Owned<absl::btree_set<model::ServerId>, PeerDirectory> founded_again;
   Lanes lanes;
-  Serving serving;
+  Owned<Serving, Replica> serving;
   TurnBudget budget;
   Joins joins;
   RecentLoad load;
   admission::RateLimiter limiter;
-  bool shutting_down = false;
 
  private:
+  // The event loop sets the time and begins the shutdown.
+  friend class Replica;
+  friend class PartTest;
+
+  Context(Options given_options, const lifecycle::StoredFacts& stored, Recovered* recovered,
+          Adapters given_adapters, Observer given_observer, base::Rng given_rng,
+          base::Instant start, watch::Streams::Sink* sink);
   std::string DescribeNotServing() const;
 
+  base::Instant now_ = started;
+  base::WallTime wall_;
+  bool shutting_down_ = false;
   // The last term in which StartLeading() was called, and the index of that term's first entry.
   model::Term leads_in_;
   model::Revision leads_from_;

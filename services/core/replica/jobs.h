@@ -28,7 +28,7 @@ class Jobs {
   }
   // `work` runs on the worker, and may outlive the replica. `finish` then runs on the core.
   void Start(std::function<void(AppliedState::Contents&)> work, std::function<void()> finish) {
-    started_ = ctx_.now;
+    started_ = ctx_.now();
     finish_ = std::move(finish);
     ctx_.adapters.worker->Run(
         [state = ctx_.state.HandToWorker(), work = std::move(work)] { work(*state); });
@@ -40,7 +40,7 @@ class Jobs {
     std::exchange(finish_, nullptr)();
   }
   // Returns the time since the last job was started.
-  base::Duration elapsed() const { return ctx_.now - started_; }
+  base::Duration elapsed() const { return ctx_.now() - started_; }
 
  private:
   Context& ctx_;

@@ -20,7 +20,7 @@
 #include "model/limits.h"
 #include "model/lineage.h"
 #include "model/mutant.h"
-#include "replica/upgrade_hold.h"
+#include "replica/members/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -42,9 +42,9 @@ Leadership::Leadership(Context& ctx, Storage& storage, PeerDirectory& peers,
       storage_(storage),
       peers_(peers),
       membership_changes_(ctx, peers, std::move(reply_to_self)),
-      lease_grace_(ctx.options.raft.election_max, ctx.now),
+      lease_grace_(ctx.options.raft.election_max, ctx.now()),
       leases_(ctx.options.raft.election_max / 2),
-      next_reap_(ctx.now + ctx.options.reap_interval) {}
+      next_reap_(ctx.now() + ctx.options.reap_interval) {}
 
 void Leadership::Begin() {
   ctx_.StartLeading();
@@ -58,7 +58,7 @@ void Leadership::Begin() {
   const model::Revision before_log =
       ctx_.state.summary().just_restored ? ctx_.state.applied() : model::Revision();
   if (ctx_.raft.membership_index() <= before_log) {
-    const auto founded = ctx_.raft.Propose(ctx_.now, model::EntryKind::kMembership,
+    const auto founded = ctx_.raft.Propose(ctx_.now(), model::EntryKind::kMembership,
                                            codec::EncodeMembership(ctx_.raft.membership()));
     CHECK(founded.ok());
   }
@@ -67,9 +67,9 @@ void Leadership::Begin() {
   RaiseVersion();
   if (!ctx_.state.cluster()) {
     model::Command bootstrap;
-    bootstrap.body =
-        model::Bootstrap{.cluster = model::NewClusterId(
-                             ctx_.options.cluster, ctx_.state.summary().origin, ctx_.rng.Next())};
+    bootstrap.body = model::Bootstrap{
+        .cluster = model::NewClusterId(ctx_.options.cluster, ctx_.state.origin().of_restore(),
+                                       ctx_.rng.Next())};
     if (ctx_.options.founds_closed_root) bootstrap.identities = {acl::kSuper};
     Propose(&bootstrap);
   }
@@ -80,20 +80,20 @@ void Leadership::StartLeases() {
   for (const auto& [id, session] : ctx_.state.sessions()) {
     sessions.push_back({id, std::chrono::milliseconds(session.timeout_ms)});
   }
-  leases_.Start(sessions, lease_grace_.BeforeExpiry(ctx_.state.summary()), ctx_.now);
+  leases_.Start(sessions, lease_grace_.BeforeExpiry(ctx_.state.summary()), ctx_.now());
   leases_cover_earlier_terms_ = ctx_.IsLeaderReady();
 }
 
 bool Leadership::MayPromiseLeases() const {
   return ctx_.IsLeaderReady() &&
-         ctx_.raft.HasQuorumWithin(lease_grace_.ForRenewals(ctx_.state.summary()), ctx_.now);
+         ctx_.raft.HasQuorumWithin(lease_grace_.ForRenewals(ctx_.state.summary()), ctx_.now());
 }
 
 void Leadership::Tick() {
   if (ctx_.raft.transferring()) return;
   membership_changes_.Tick();
   storage_.TransferIfOverloaded(
-      slow_leader_.Update(ctx_.now, ctx_.raft.persisted(), ctx_.raft.committed()));
+      slow_leader_.Update(ctx_.now(), ctx_.raft.persisted(), ctx_.raft.committed()));
   if (!ctx_.raft.MayPropose() || ctx_.state.on_worker()) return;
   RaiseVersion();
   FollowWallClock();
@@ -117,7 +117,8 @@ base::Instant Leadership::NextDeadline() const {
 void Leadership::ProposePending(Pending* pending) {
   // In an ensemble of one, commands never wait here: the disk thread forms the batches.
   if (ctx_.raft.membership().members.size() > 1 &&
-      group_commit_.Waits(ctx_.now, ctx_.raft.committed(), forwarded_commands_ + pending->unsent(),
+      group_commit_.Waits(ctx_.now(), ctx_.raft.committed(),
+                          forwarded_commands_ + pending->unsent(),
                           forwarded_bytes_ + pending->bytes() - pending->sent_bytes())) {
     return;
   }
@@ -132,7 +133,7 @@ void Leadership::ProposePending(Pending* pending) {
     if (!Propose(&next->command)) break;
     pending->Sent();
   }
-  if (ctx_.raft.last_index() > before) group_commit_.Proposed(ctx_.now, ctx_.raft.last_index());
+  if (ctx_.raft.last_index() > before) group_commit_.Proposed(ctx_.now(), ctx_.raft.last_index());
 }
 
 void Leadership::On(const io::PeerHello& from, io::Forward forward) {
@@ -187,9 +188,9 @@ bool Leadership::ProposeOwn(model::CommandBody body) {
 // Returns false if Raft refuses the command, such as when this server does not lead any more.
 bool Leadership::Propose(model::Command* command) {
   if (command->source.storage) FollowWallClock();
-  command->stamp = ctx_.ensemble_time.At(ctx_.now, ctx_.wall);
+  command->stamp = ctx_.ensemble_time.At(ctx_.now(), ctx_.wall());
   return ctx_.raft
-      .Propose(ctx_.now, model::EntryKind::kCommand,
+      .Propose(ctx_.now(), model::EntryKind::kCommand,
                codec::EncodeCommand(*command, ctx_.state.version()))
       .ok();
 }
@@ -200,17 +201,16 @@ bool Leadership::Propose(model::Command* command) {
 // not show the versions of an upgrade that is held (upgrade_hold.h).
 void Leadership::RaiseVersion() {
   const uint32_t common = CommonVersion(ctx_.raft.membership());
-  if (common <= std::max(ctx_.state.summary().version, proposed_version_)) return;
+  if (common <= std::max(ctx_.state.version(), proposed_version_)) return;
   if (ProposeOwn(model::SetMachineVersion{common})) proposed_version_ = common;
 }
 
 // Makes the times of new nodes those of this server's wall clock, if it has stepped.
 void Leadership::FollowWallClock() {
-  const std::optional<int64_t> offset_ms = ctx_.ensemble_time.NeededOffset(ctx_.now, ctx_.wall);
+  const std::optional<int64_t> offset_ms = ctx_.ensemble_time.NeededOffset(ctx_.now(), ctx_.wall());
   if (!offset_ms) return;
   RaiseVersion();
-  const uint32_t version = std::max(ctx_.state.summary().version, proposed_version_);
-  if (version < model::SetClockOffset::kMachineVersion) return;
+  if (!ctx_.Supports(model::SetClockOffset::kMachineVersion)) return;
   if (!ProposeOwn(model::SetClockOffset{*offset_ms})) return;
   ctx_.ensemble_time.OnProposed(*offset_ms);
   ctx_.LogEvent(absl::StrCat(
@@ -219,7 +219,7 @@ void Leadership::FollowWallClock() {
 }
 
 void Leadership::ChangeLeaseGrace() {
-  if (const auto change = lease_grace_.TakeChange(ctx_.state.summary(), ctx_.now)) {
+  if (const auto change = lease_grace_.TakeChange(ctx_.state.summary(), ctx_.now())) {
     ProposeOwn(*change);
   }
 }
@@ -228,14 +228,14 @@ void Leadership::ChangeLeaseGrace() {
 // was suspended while it was replaced must not (etcd #15247). A ReadIndex round confirms it; the
 // leases are checked again when it is granted.
 void Leadership::ExpireSessions() {
-  if (!leases_.AnyDue(ctx_.now)) {
+  if (!leases_.AnyDue(ctx_.now())) {
     expiry_confirmed_ = false;
     return;
   }
   if (!expiry_confirmed_ && !Is(model::Mutant::kExpiryUnconfirmed)) {
     if (!expiry_round_) {
       expiry_round_ = true;
-      ctx_.raft.Read(ctx_.now, kExpiryRead);
+      ctx_.raft.Read(ctx_.now(), kExpiryRead);
     }
     return;
   }
@@ -243,7 +243,7 @@ void Leadership::ExpireSessions() {
   model::ExpireSessions expire;
   uint64_t total = 0;
   while (expire.sessions.size() < kExpiredAtOnceMax && total < kExpiryCostMax) {
-    const std::vector<model::SessionId> due = leases_.TakeDue(ctx_.now, 1);
+    const std::vector<model::SessionId> due = leases_.TakeDue(ctx_.now(), 1);
     if (due.empty()) break;
     if (const uint64_t cost = CostOfEnding(due.front()); cost >= ctx_.options.long_job_cost) {
       expiring_.push_back(due.front());
@@ -256,9 +256,9 @@ void Leadership::ExpireSessions() {
 }
 
 void Leadership::ExpireLargeSessions() {
-  expiry_pace_.Update(storage_.stored(), ctx_.now);
+  expiry_pace_.Update(storage_.stored(), ctx_.now());
   for (; !expiring_.empty() && expiry_pace_.HasRoom(); expiring_.pop_front()) {
-    expiry_pace_.Add(CostOfEnding(expiring_.front()), ctx_.now);
+    expiry_pace_.Add(CostOfEnding(expiring_.front()), ctx_.now());
     ProposeExpiry({.sessions = {expiring_.front()}});
     expiry_pace_.SetRevision(ctx_.raft.last_index());
   }
@@ -277,7 +277,7 @@ void Leadership::LogExpiry(model::SessionId id) const {
     client = absl::StrCat(known->name.empty() ? "" : base::Quoted(known->name) + " ",
                           acl::NamesOf(known->identities), " on server ", known->server.value());
   }
-  const std::optional<base::Duration> silence = leases_.SilenceOf(id, ctx_.now);
+  const std::optional<base::Duration> silence = leases_.SilenceOf(id, ctx_.now());
   ctx_.LogEvent(
       absl::StrCat("session ", static_cast<int64_t>(id.value()), " (0x", absl::Hex(id.value()),
                    ") of a client ", client, " expires: its timeout is ",
@@ -294,12 +294,13 @@ void Leadership::ProposeExpiry(model::ExpireSessions expire) {
 }
 
 void Leadership::ReapNodes() {
-  if (ctx_.now < next_reap_) return;
-  next_reap_ = ctx_.now + ctx_.options.reap_interval;
+  if (ctx_.now() < next_reap_) return;
+  next_reap_ = ctx_.now() + ctx_.options.reap_interval;
   // A container waits for its first sweep for up to one interval.
-  const model::Revision emptied_by = container_horizon_.Advance(
-      ctx_.now, ctx_.state.applied(), ctx_.options.container_lifetime - ctx_.options.reap_interval);
-  model::Reap reap{ctx_.state.machine().DueForReap(ctx_.ensemble_time.At(ctx_.now, ctx_.wall),
+  const model::Revision emptied_by =
+      container_horizon_.Advance(ctx_.now(), ctx_.state.applied(),
+                                 ctx_.options.container_lifetime - ctx_.options.reap_interval);
+  model::Reap reap{ctx_.state.machine().DueForReap(ctx_.ensemble_time.At(ctx_.now(), ctx_.wall()),
                                                    kReapedAtOnceMax, emptied_by)};
   if (!reap.nodes.empty()) ProposeOwn(std::move(reap));
 }

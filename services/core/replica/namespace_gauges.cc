@@ -6,7 +6,7 @@
 namespace pando::replica {
 
 void NamespaceGaugeCache::Compute() {
-  next_update_ = ctx_.now + std::chrono::milliseconds(500);
+  next_update_ = ctx_.now() + std::chrono::milliseconds(500);
   const machine::Machine& machine = ctx_.state.machine();
   auto all = std::make_shared<std::vector<model::NamespaceGauges>>();
   for (const auto& space : ctx_.state.namespaces().all()) {

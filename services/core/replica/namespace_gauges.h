@@ -23,7 +23,7 @@ class NamespaceGaugeCache {
 
   // Computes the gauges again, at most twice a second. REQUIRES: the state is not on the worker.
   void Update() {
-    if (ctx_.now >= next_update_ && (gauges_ != nullptr || !ctx_.state.namespaces().empty())) {
+    if (ctx_.now() >= next_update_ && (gauges_ != nullptr || !ctx_.state.namespaces().empty())) {
       Compute();
     }
   }

@@ -16,6 +16,7 @@
 #include "model/change.h"
 #include "model/ids.h"
 #include "model/reply.h"
+#include "model/restart_cause.h"
 #include "model/server_status.h"
 #include "raft/raft.h"
 
@@ -61,14 +62,9 @@ struct Observer {
   // This server's flags name no other server, and an ensemble has called it as a member. The driver
   // must keep that ensemble's id for Recovered::claimed_by.
   std::function<void(model::ClusterId)> on_claimed;
-  // An operator has decided that this server goes on alone (replica/quorum_recovery.h). The driver
-  // must restore a new ensemble from its data, with these members. The replica does nothing after
+  // The driver must start this server again, and pass it the cause. The replica does nothing after
   // this call.
-  std::function<void(const model::Membership&)> on_quorum_lost;
-  // Called if this server's log lacks entries that it has acknowledged. The driver must move the
-  // data out of the way, and start the server again without it. The replica does nothing after this
-  // call.
-  std::function<void(const std::string& why)> on_log_lost;
+  std::function<void(const model::RestartCause&)> on_restart;
   // This server must not go on with its data or its binary. The replica does nothing after this
   // call.
   std::function<void(base::ExitStatus, const std::string& why)> on_exit;

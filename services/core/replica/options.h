@@ -21,6 +21,7 @@
 #include "io/shared_namespaces.h"
 #include "io/store.h"
 #include "io/worker.h"
+#include "lifecycle/standing.h"
 #include "machine/machine.h"
 #include "model/acl.h"
 #include "model/formation.h"
@@ -31,9 +32,7 @@
 
 namespace pando::replica {
 
-struct Options {
-  model::ServerId id;
-  model::StorageId storage;
+struct Options : lifecycle::Flags {
   model::StartCount start;
   std::string version;  // of the binary, for GetStatus
   // This server's entry in the membership: its addresses, and the machine versions that it
@@ -42,25 +41,8 @@ struct Options {
   // This server publishes this address for ZooKeeper clients in place of the one in `self`, if
   // another member has one in /zookeeper/config. It may be empty.
   std::string zookeeper_address_if_others_publish;
-  // The first membership of a new ensemble, including `self`. Of the other members, only ids and
-  // peer addresses matter. Ignored if the log or the store has a membership. Empty: this server
-  // joins an existing ensemble.
-  model::Membership initial_membership;
-  // If set, this server takes part in forming a new ensemble only on an operator's command
-  // (replica/bootstrap.h), or with the data of a restore.
-  bool needs_bootstrap = false;
-  // If set, this server belongs only to this ensemble, or to one that has replaced it
-  // (model::IsOrReplaces). REQUIRES: `needs_bootstrap`.
-  model::ClusterId cluster;
   // If this server is the first leader of a new ensemble, only the superuser can change its root.
   bool founds_closed_root = false;
-  // The servers that are asked to add this one while it belongs to no ensemble.
-  std::vector<std::string> join_addresses;
-  // If this server joins an ensemble, it becomes a voter once it has caught up.
-  bool joins_as_voter = false;
-  // If this server has lost its data, it replaces the member with its id. As a leader, it lets
-  // other servers do the same.
-  bool self_repair = true;
   // Raft's timing and limits. The server id and the storage id in it are replaced by those above.
   raft::Config raft;
   // Those who have the permission ADMIN in this list may record backups.
@@ -75,7 +57,7 @@ struct Options {
   // entries and accepts none from a leader.
   size_t unstored_bytes_max = model::kUnstoredBytesMax;
   // The limit on the size of a lane's unread replies. Beyond it, the lane is full
-  // (replica/lanes.h).
+  // (replica/requests/lanes.h).
   size_t lane_unread_bytes_max = model::kLaneUnreadBytesMax;
   // How often a leader looks for TTL nodes and empty containers that are due for deletion.
   base::Duration reap_interval = std::chrono::seconds(1);
@@ -83,7 +65,7 @@ struct Options {
   base::Duration container_lifetime = std::chrono::seconds(60);
   base::Duration watch_no_leader = std::chrono::seconds(5);
   // Limits on the sessions of the whole ensemble, for clients of this server; 0: none. They do not
-  // apply to administrators (replica/session_limits.h).
+  // apply to administrators (replica/sessions/session_limits.h).
   int64_t sessions_max = 0;
   int64_t sessions_per_address_max = 0;
   int64_t sessions_per_identity_max = 0;
@@ -102,13 +84,13 @@ struct Recovered {
   raft::Recovered raft;
   std::vector<io::PeerPosition> peer_positions;  // as last reported to the Observer, or older
   std::shared_ptr<const model::KeptHistory> kept = nullptr;  // as in io::Stored
-  // The previous data directory was damaged, and has been moved out of the way. This server then
-  // never founds an ensemble.
-  bool lost_data = false;
-  // The ensemble to which that damaged directory belonged; none if that is unknown.
-  model::ClusterId lost_cluster = {};
+  // This is set if the data directory has earlier data that was moved out of the way. It is the
+  // ensemble of that data, or none if that is unknown.
+  std::optional<model::ClusterId> set_aside = std::nullopt;
   // The ensemble that was last reported to Observer::on_claimed for this directory, if any.
   model::ClusterId claimed_by = {};
+  // This says why the restore or the recovery has failed for which this server has restarted.
+  std::string succession_error = {};
 };
 
 // The adapters that a replica uses. All must outlive it.

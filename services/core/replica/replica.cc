@@ -51,7 +51,7 @@ Replica::Replica(Options options, Recovered recovered, Adapters adapters, Observ
     : ctx_(std::move(options), &recovered, std::move(adapters), std::move(observer), rng, now,
            &watches_),
       storage_(ctx_, recovered),
-      peers_(ctx_, std::move(recovered.peer_positions), recovered.lost_cluster) {
+      peers_(ctx_, std::move(recovered.peer_positions)) {
   founding_.CheckFlags(recovered);
   if (ctx_.raft.doubts_tail()) {
     ctx_.Warn(
@@ -68,11 +68,11 @@ Replica::~Replica() = default;
 // --- Events -----------------------------------------------------------------------------------
 
 void Replica::Handle(base::Instant now, base::WallTime wall, io::Event event) {
-  CHECK(now >= ctx_.now);
+  CHECK(now >= ctx_.now());
   if (ctx_.stopped()) return;
-  ctx_.now = now;
-  ctx_.wall = wall;
-  if (!ctx_.serving.readable() && WaitsForStart(event)) {
+  ctx_.now_ = now;
+  ctx_.wall_ = wall;
+  if (!ctx_.serving->readable() && WaitsForStart(event)) {
     early_watches_until_ = std::min(early_watches_until_, now + Serving::kStartWaitMax);
     early_watches_.push_back(std::move(event));
   } else if ((!postponed_.empty() || !ctx_.MayWork()) && NeedsState(event)) {
@@ -96,11 +96,11 @@ void Replica::Dispatch(io::Event& event) {
           [&](io::MultiplexedOpen& open) { watches_.Open(std::move(open)); },
           [&](io::WatchUpdate& update) { watches_.Add(std::move(update)); },
           [&](io::Persisted& persisted) {
-            ctx_.raft.Persisted(ctx_.now, persisted.id);
+            ctx_.raft.Persisted(ctx_.now(), persisted.id);
             founding_.OnPersisted(persisted.id);
           },
           [&](io::EntriesRead& read) {
-            ctx_.raft.EntriesRead(ctx_.now, read.first, std::move(read.entries));
+            ctx_.raft.EntriesRead(ctx_.now(), read.first, std::move(read.entries));
           },
           [&](io::DiskSpace& space) {
             storage_.OnDiskSpace(space);
@@ -183,7 +183,7 @@ void Replica::OnRaftMessage(const io::PeerHello& from, raft::Message message) {
     return;
   }
   const model::Revision before = ctx_.raft.membership_index();
-  ctx_.raft.Receive(ctx_.now, from.id, std::move(message));
+  ctx_.raft.Receive(ctx_.now(), from.id, std::move(message));
   if (ctx_.raft.membership_index() != before) founding_.CheckOwnStorageId();
 }
 
@@ -191,8 +191,8 @@ void Replica::OnPeerReady(const io::PeerReady& ready) {
   peers_.OnAnswered(ready);
   const model::ServerId peer = ready.peer;
   if (!peer) return;
-  ctx_.raft.PeerReady(ctx_.now, peer);
-  if (ctx_.forming) founding_.Announce(peer);
+  ctx_.raft.PeerReady(ctx_.now(), peer);
+  founding_.Announce(peer);
   if (peer == ctx_.raft.leader()) {
     forwarding_.pending().SendAgain();
     admin_requests_.Resend();
@@ -210,14 +210,14 @@ void Replica::OnStored(const io::Stored& stored) {
 
 void Replica::OnInstalled(const io::Installed& installed) {
   // Passes all pending appends to the log before it is reset.
-  for (raft::Output output = ctx_.raft.Take(ctx_.now); !output.empty();
-       output = ctx_.raft.Take(ctx_.now)) {
+  for (raft::Output output = ctx_.raft.Take(ctx_.now()); !output.empty();
+       output = ctx_.raft.Take(ctx_.now())) {
     Process(std::move(output));
   }
   snapshots_.OnInstalled(installed);
   applier_.OnInstalled();
   peers_.OnInstalled();
-  founding_.CheckOwnStorageId();
+  founding_.OnInstalled();
   if (ctx_.state.cluster() && ctx_.observer.on_cluster)
     ctx_.observer.on_cluster(ctx_.state.cluster());
   // This server may have become the leader meanwhile, with the sessions of the old state.
@@ -227,10 +227,10 @@ void Replica::OnInstalled(const io::Installed& installed) {
 }
 
 void Replica::OnShutdown(const io::Shutdown& shutdown) {
-  ctx_.shutting_down = true;
+  ctx_.shutting_down_ = true;
   // So the followers need not detect that it is gone.
   if (ctx_.IsLeader() && ctx_.raft.BestSuccessor()) {
-    const absl::Status handing_over = ctx_.raft.TransferLeadership(ctx_.now, {});
+    const absl::Status handing_over = ctx_.raft.TransferLeadership(ctx_.now(), {});
     ctx_.LogEvent(absl::StrCat("this server hands over before it stops",
                                handing_over.ok() ? "" : ": ", handing_over.message()));
   }
@@ -245,11 +245,11 @@ void Replica::OnShutdown(const io::Shutdown& shutdown) {
 // --- The end of a turn ------------------------------------------------------------------------
 
 void Replica::Flush(base::Instant now, base::WallTime wall) {
-  CHECK(now >= ctx_.now);
+  CHECK(now >= ctx_.now());
   if (ctx_.stopped()) return;
-  ctx_.now = now;
-  ctx_.wall = wall;
-  ctx_.raft.Tick(ctx_.now);
+  ctx_.now_ = now;
+  ctx_.wall_ = wall;
+  ctx_.raft.Tick(ctx_.now());
   storage_.UpdateMemoryLimits();
   applier_.UpdateRefusals();
   // Each kind of work gets a budget of its own, so that none starves the others.
@@ -270,7 +270,7 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
     for (;;) {
       SendPending();
       if (leadership_ != nullptr) leadership_->membership_changes().ExecuteDeferred();
-      raft::Output output = ctx_.raft.Take(ctx_.now);
+      raft::Output output = ctx_.raft.Take(ctx_.now());
       if (output.empty()) break;
       Process(std::move(output));
     }
@@ -283,8 +283,8 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
     admin_requests_.AnswerFinished();
     watches_.Work();
     namespace_gauges_.Update();
-    ctx_.state.streams().SetLeader(bool{ctx_.raft.leader()}, ctx_.now);
-    ctx_.state.streams().Tick(ctx_.now);
+    ctx_.state.streams().SetLeader(bool{ctx_.raft.leader()}, ctx_.now());
+    ctx_.state.streams().Tick(ctx_.now());
   }
   if (requests_.has_waiters()) requests_.UpdateLimiter();
   bootstrap_.Tick();
@@ -299,12 +299,12 @@ void Replica::Flush(base::Instant now, base::WallTime wall) {
 }
 
 void Replica::RunPeriodicTasks() {
-  ctx_.ensemble_time.Start(ctx_.now, ctx_.wall);
+  ctx_.ensemble_time.Start(ctx_.now(), ctx_.wall());
   forwarding_.RefuseExpired();
   reads_.RefuseExpired();
   peers_.EndProbations();
-  if (ctx_.forming) founding_.FormIfComplete();
-  quorum_recovery_.Tick();
+  if (ctx_.life->phase() != model::Phase::kMember) founding_.FormIfComplete();
+  successions_.Tick();
   sessions_.SendRenewals();
   if (peers_.health().Update()) {
     peers_.reports().SendSoon();
@@ -388,60 +388,61 @@ void Replica::OnRole(const raft::RoleChange& role) {
 }
 
 void Replica::UpdateServing() {
-  const bool was_stale = ctx_.serving.stale();
-  const bool was_readable = ctx_.serving.readable();
+  const bool was_stale = ctx_.serving->stale();
+  const bool was_readable = ctx_.serving->readable();
   if (!was_readable && !founding_.CheckCluster()) return;
-  if (founding_.rejoining()) founding_.CheckRejoined();
-  ctx_.serving.Update(
-      ctx_.now, {.has_leader = bool{ctx_.raft.leader()},
-                 .has_cluster = bool{ctx_.state.cluster()},
-                 .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
-                 .stalled = ctx_.state.on_worker() && jobs_.elapsed() >= ctx_.options.stall_timeout,
-                 .stopping = ctx_.shutting_down,
-                 .rejoining = founding_.rejoining(),
-                 .left_behind = peers_.health().left_behind(),
-                 .applied = ctx_.state.applied(),
-                 .committed = ctx_.raft.known_committed(),
-                 .committed_in_term = ctx_.raft.committed_in_term(),
-                 .last_recovered_write = ctx_.last_recovered_write,
-                 .doubts_tail = ctx_.raft.doubts_tail()});
-  if (!was_readable && ctx_.serving.readable()) reads_.RunReady();
+  if (ctx_.life->phase() != model::Phase::kMember) founding_.CheckSeated();
+  ctx_.serving.Mutable().Update(
+      ctx_.now(),
+      {.has_leader = bool{ctx_.raft.leader()},
+       .has_cluster = bool{ctx_.state.cluster()},
+       .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
+       .stalled = ctx_.state.on_worker() && jobs_.elapsed() >= ctx_.options.stall_timeout,
+       .stopping = ctx_.shutting_down(),
+       .rejoining = ctx_.life->phase() != model::Phase::kMember,
+       .left_behind = peers_.health().left_behind(),
+       .applied = ctx_.state.applied(),
+       .committed = ctx_.raft.known_committed(),
+       .committed_in_term = ctx_.raft.committed_in_term(),
+       .last_recovered_write = ctx_.last_recovered_write,
+       .doubts_tail = ctx_.raft.doubts_tail()});
+  if (!was_readable && ctx_.serving->readable()) reads_.RunReady();
   if (!early_watches_.empty()) ReleaseEarlyWatches();
-  if (!was_stale && ctx_.serving.stale()) watches_.EndAllButInternal();
+  if (!was_stale && ctx_.serving->stale()) watches_.EndAllButInternal();
 }
 
 base::Instant Replica::NextDeadline() const {
   if (ctx_.stopped()) return base::kNever;
-  if (HasWorkLeft()) return ctx_.now;
+  if (HasWorkLeft()) return ctx_.now();
   base::Instant next =
       std::min({ctx_.raft.NextDeadline(), forwarding_.next_deadline(), reads_.next_deadline(),
-                ctx_.state.on_worker() ? ctx_.now + ctx_.options.raft.heartbeat
+                ctx_.state.on_worker() ? ctx_.now() + ctx_.options.raft.heartbeat
                                        : ctx_.state.streams().NextDeadline()});
   next = std::min(next, early_watches_until_);
   if (requests_.has_waiters()) next = std::min(next, requests_.NextDeadline());
   if (!ctx_.state.on_worker()) next = std::min(next, watches_.next_deadline());
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
-  next = std::min({next, bootstrap_.next_deadline(), quorum_recovery_.next_deadline()});
+  next = std::min({next, bootstrap_.next_deadline(), successions_.next_deadline()});
   if (ctx_.adapters.peers == nullptr) return next;
   next = std::min(
       {next, peers_.next_deadline(), founding_.next_deadline(), sessions_.next_deadline()});
   // This Flush may have left something that is due at once.
-  return std::max(next, ctx_.now + std::chrono::milliseconds(1));
+  return std::max(next, ctx_.now() + std::chrono::milliseconds(1));
 }
 
 bool Replica::finished() const {
   return ctx_.stopped() ||
-         (ctx_.shutting_down && ctx_.lanes.outstanding() == 0 && !ctx_.raft.transferring());
+         (ctx_.shutting_down() && ctx_.lanes.outstanding() == 0 && !ctx_.raft.transferring());
 }
 
 Gauges Replica::gauges() const {
   const AppliedState::Summary summary = ctx_.state.summary();
   const machine::Machine::Counts& counts = summary.counts;
   Gauges gauges;
-  if (ctx_.serving.state() != Serving::State::kServing)
+  if (ctx_.serving->state() != Serving::State::kServing)
     gauges.not_serving = ctx_.NotServing().detail;
-  gauges.readable = ctx_.serving.readable();
-  gauges.rejoining = founding_.rejoining();
+  gauges.readable = ctx_.serving->readable();
+  gauges.phase = ctx_.life->phase();
   gauges.role = ctx_.raft.role();
   gauges.leader = ctx_.raft.leader();
   gauges.term = ctx_.raft.term();

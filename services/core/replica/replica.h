@@ -24,26 +24,26 @@
 #include "io/peers.h"
 #include "machine/machine.h"
 #include "raft/raft.h"
-#include "replica/admin_requests.h"
 #include "replica/applier.h"
-#include "replica/bootstrap.h"
 #include "replica/context.h"
-#include "replica/digest_check.h"
-#include "replica/forwarding.h"
-#include "replica/founding.h"
 #include "replica/jobs.h"
 #include "replica/leadership.h"
+#include "replica/members/admin_requests.h"
+#include "replica/members/bootstrap.h"
+#include "replica/members/digest_check.h"
+#include "replica/members/founding.h"
+#include "replica/members/peer_directory.h"
+#include "replica/members/successions.h"
 #include "replica/namespace_gauges.h"
 #include "replica/observer.h"
 #include "replica/options.h"
-#include "replica/peer_directory.h"
-#include "replica/quorum_recovery.h"
-#include "replica/read_path.h"
-#include "replica/requests.h"
-#include "replica/sessions.h"
+#include "replica/requests/forwarding.h"
+#include "replica/requests/read_path.h"
+#include "replica/requests/requests.h"
+#include "replica/sessions/sessions.h"
 #include "replica/snapshots.h"
 #include "replica/storage.h"
-#include "replica/watch_updates.h"
+#include "replica/watches/watch_updates.h"
 
 namespace pando::replica {
 
@@ -110,8 +110,8 @@ class Replica {
   PeerDirectory peers_;
   Snapshots snapshots_{ctx_, storage_, peers_};
   Founding founding_{ctx_, peers_};
-  Bootstrap bootstrap_{ctx_, peers_.channels()};
-  QuorumRecovery quorum_recovery_{ctx_, peers_.channels()};
+  Bootstrap bootstrap_{ctx_, peers_.channels(), founding_};
+  Successions successions_{ctx_, peers_};
   std::unique_ptr<Leadership> leadership_;  // not null if ctx_.IsLeader()
   Sessions sessions_{ctx_, leadership_};
   AdminRequests admin_requests_{ctx_, peers_.reports(), leadership_};
@@ -119,7 +119,7 @@ class Replica {
   ReadPath reads_{ctx_, jobs_, sessions_, peers_.reports()};
   Requests requests_{ctx_,      storage_,
                      sessions_, forwarding_.pending(),
-                     reads_,    {admin_requests_, bootstrap_, quorum_recovery_, peers_.channels()}};
+                     reads_,    {admin_requests_, bootstrap_, successions_, peers_.channels()}};
   Applier applier_{
       ctx_,
       jobs_,

@@ -35,7 +35,7 @@ bool Replica::NeedsState(const io::Event& event) const {
 // waiter's stream does not wait but is refused, because the watch of a lock must be in place before
 // the reads that follow it.
 bool Replica::WaitsForStart(const io::Event& event) const {
-  if (ctx_.shutting_down || ctx_.serving.cut_off()) return false;
+  if (ctx_.shutting_down() || ctx_.serving->cut_off()) return false;
   return std::visit(base::Overloaded{
                         [](const io::MultiplexedOpen& open) {
                           return open.purpose == model::StreamPurpose::kClient;
@@ -48,8 +48,8 @@ bool Replica::WaitsForStart(const io::Event& event) const {
 }
 
 void Replica::ReleaseEarlyWatches() {
-  const bool over = ctx_.serving.readable() || ctx_.serving.cut_off() || ctx_.shutting_down ||
-                    ctx_.now >= early_watches_until_;
+  const bool over = ctx_.serving->readable() || ctx_.serving->cut_off() || ctx_.shutting_down() ||
+                    ctx_.now() >= early_watches_until_;
   if (!over) return;
   for (io::Event& event : std::exchange(early_watches_, {})) postponed_.push_back(std::move(event));
   early_watches_until_ = base::kNever;
@@ -69,7 +69,7 @@ bool Replica::HasWorkLeft() const {
   if (leadership_ != nullptr && leadership_->WaitsForNextTurn()) return true;
   if (ctx_.state.on_worker()) return false;
   return ctx_.lanes.has_output() || !postponed_.empty() ||
-         (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now) ||
+         (requests_.has_waiters() && requests_.NextDeadline() <= ctx_.now()) ||
          reads_.queue().waits_for_time() || applier_.MayApply() || watches_.HasWork() ||
          ctx_.joins.any_wanted();
 }
@@ -97,7 +97,7 @@ void Replica::OnJobDone() {
   // A read that has reached the front of its lane must run before another entry is applied, because
   // it must not see that entry.
   reads_.RunReady();
-  if (ctx_.shutting_down) ctx_.state.streams().Shutdown();
+  if (ctx_.shutting_down()) ctx_.state.streams().Shutdown();
 }
 
 }  // namespace pando::replica

@@ -12,8 +12,8 @@ void SequenceWarnings::Update() {
   if (ctx_.state.on_worker()) return;
   std::vector<model::HighSequence> warned =
       std::exchange(listed_, ctx_.state.machine().HighSequences());
-  if (ctx_.now >= next_reminder_) {
-    next_reminder_ = ctx_.now + kReminderInterval;
+  if (ctx_.now() >= next_reminder_) {
+    next_reminder_ = ctx_.now() + kReminderInterval;
     warned.clear();
   }
   for (const model::HighSequence& node : listed_) {

@@ -54,7 +54,7 @@ class Serving {
     // One command or query has been on the worker for too long.
     bool stalled = false;
     bool stopping = false;
-    // The value of Founding::rejoining().
+    // The server is not in the phase kMember.
     bool rejoining = false;
     // The value of MemberHealth::left_behind().
     model::Health left_behind = model::Health::kHealthy;

@@ -36,7 +36,7 @@ void Snapshots::OnSent(const io::SnapshotSent& sent) {
   const bool outdated = progress != nullptr && pin != pins_.end() && progress->match() &&
                         progress->match() >= pin->second.revision;
   if (!sent.good) pins_.erase(sent.to);
-  ctx_.raft.SnapshotSent(ctx_.now, sent.to, sent.good && !outdated);
+  ctx_.raft.SnapshotSent(ctx_.now(), sent.to, sent.good && !outdated);
 }
 
 // A follower that got a snapshot needs the log after it until it has caught up with what is stored
@@ -100,11 +100,10 @@ void Snapshots::OnInstalled(const io::Installed& installed) {
   installing_.reset();
   const machine::Machine& machine = ctx_.state.machine();
   CHECK(machine.applied() == mark.revision);
-  ctx_.ensemble_time.Observe(machine.stamp(), machine.clock_offset_ms(), ctx_.now, false);
-  ctx_.forming.reset();
+  ctx_.ensemble_time.Observe(machine.stamp(), machine.clock_offset_ms(), ctx_.now(), false);
   // The first state of a restored ensemble has no members. They are those that have formed it.
   const bool has_members = !machine.membership().members.empty();
-  ctx_.raft.Installed(ctx_.now, mark.revision, mark.term,
+  ctx_.raft.Installed(ctx_.now(), mark.revision, mark.term,
                       has_members ? machine.membership() : ctx_.raft.membership());
   ctx_.adapters.log->Reset(mark.revision, mark.term);
   storage_.OnInstalled(mark.revision);

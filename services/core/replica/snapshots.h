@@ -17,7 +17,7 @@
 #include "io/event.h"
 #include "model/ids.h"
 #include "replica/context.h"
-#include "replica/peer_directory.h"
+#include "replica/members/peer_directory.h"
 #include "replica/storage.h"
 
 namespace pando::replica {

@@ -10,7 +10,7 @@
 #include "base/check.h"
 #include "model/limits.h"
 #include "model/memory.h"
-#include "replica/slow_leader.h"
+#include "replica/members/slow_leader.h"
 
 namespace pando::replica {
 namespace {
@@ -50,7 +50,7 @@ void Storage::Write(const model::Entry& entry, model::Delta&& delta,
 
 void Storage::OnStored(const io::Stored& stored) {
   CHECK(stored.revision <= ctx_.state.applied());
-  if (stored.revision > stored_) store_kept_up_ = ctx_.now;
+  if (stored.revision > stored_) store_kept_up_ = ctx_.now();
   stored_ = stored.revision;
   tree_ = stored.tree.value_or(stored_);
   while (!unstored_.empty() && unstored_.front().first <= stored_) {
@@ -100,11 +100,11 @@ void Storage::UpdateMemoryLimits() {
 void Storage::UpdateRefusals(size_t unapplied_bytes, bool split) {
   no_space_ = disk_free_bytes_ == 0;
   store_lags_ = LagBytes() > unstored_bytes_max_ / (store_lags_ ? 4 : 2);
-  if (!store_lags_) store_kept_up_ = ctx_.now;
+  if (!store_lags_) store_kept_up_ = ctx_.now();
   overloaded_ = store_lags_ || split ||
                 std::max(ctx_.raft.uncommitted_bytes(), unapplied_bytes) > entry_bytes_max_ / 2;
   const bool stalled = Stalled() || unapplied_bytes > entry_bytes_max_ ||
-                       ctx_.serving.state() == Serving::State::kStalled;
+                       ctx_.serving->state() == Serving::State::kStalled;
   ctx_.raft.SetCapacity({.no_space = no_space_,
                          .has_reserve = has_reserve_,
                          .overloaded = overloaded_,
@@ -115,20 +115,21 @@ void Storage::UpdateRefusals(size_t unapplied_bytes, bool split) {
 // store or worker makes no progress. A store that only lags is no reason: after a large command all
 // stores lag, and the next leader would be no better off.
 void Storage::TransferIfOverloaded(bool slow_disk) {
-  const bool stuck = ctx_.now >= store_kept_up_ + ctx_.options.stall_timeout / 2;
-  if (!no_space_ && !slow_disk && !stuck && !ctx_.serving.stale()) return;
-  if (ctx_.now < next_overload_transfer_) return;
+  const bool stuck = ctx_.now() >= store_kept_up_ + ctx_.options.stall_timeout / 2;
+  if (!no_space_ && !slow_disk && !stuck && !ctx_.serving->stale()) return;
+  if (ctx_.now() < next_overload_transfer_) return;
   const raft::Progress* successor = ctx_.raft.FindProgress(ctx_.raft.BestSuccessor());
   if (successor == nullptr) return;
-  slow_disk =
-      slow_disk && SlowLeader::IsMuchSlower(ctx_.raft.sync_time(), successor->sync_time, ctx_.now);
+  slow_disk = slow_disk &&
+              SlowLeader::IsMuchSlower(ctx_.raft.sync_time(), successor->sync_time, ctx_.now());
   // An entry may wait for two syncs. If these take a good part of the limit, the successor would
   // fall behind as well.
-  const bool all_behind = ctx_.serving.state() == Serving::State::kBehind &&
-                          successor->sync_time.Longest(ctx_.now) >= ctx_.options.stall_timeout / 4;
-  if (!no_space_ && !slow_disk && !stuck && (!ctx_.serving.stale() || all_behind)) return;
-  next_overload_transfer_ = ctx_.now + kOverloadTransferInterval;
-  const absl::Status started = ctx_.raft.TransferLeadership(ctx_.now, {});
+  const bool all_behind =
+      ctx_.serving->state() == Serving::State::kBehind &&
+      successor->sync_time.Longest(ctx_.now()) >= ctx_.options.stall_timeout / 4;
+  if (!no_space_ && !slow_disk && !stuck && (!ctx_.serving->stale() || all_behind)) return;
+  next_overload_transfer_ = ctx_.now() + kOverloadTransferInterval;
+  const absl::Status started = ctx_.raft.TransferLeadership(ctx_.now(), {});
   const char* const why = no_space_   ? "its disk is full"
                           : slow_disk ? "its disk is much slower than those of the others"
                           : stuck     ? "its disk does not keep up"

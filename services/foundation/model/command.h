@@ -228,7 +228,7 @@ struct SetClockOffset {
   int64_t offset_ms = 0;
 };
 // Records how long a leader that has lost its majority may go on renewing sessions, and so how long
-// its successor must wait (replica/lease_grace.h). Has no effect below kLeaseGraceVersion.
+// its successor must wait (replica/sessions/lease_grace.h). Has no effect below kLeaseGraceVersion.
 struct SetLeaseGrace {
   // This is in force until the first such command. It is that of the default election timeout.
   static constexpr uint32_t kInitialMs = 800;

@@ -1,5 +1,5 @@
 // Health: whether the ensemble can rely on a member. Only the leader judges that
-// (replica/member_health.h); readiness, metrics, `pando status` and `pando doctor` show its
+// (replica/members/member_health.h); readiness, metrics, `pando status` and `pando doctor` show its
 // verdict.
 #ifndef PANDO_MODEL_HEALTH_H_
 #define PANDO_MODEL_HEALTH_H_

@@ -20,6 +20,7 @@
 #include "model/move.h"
 #include "model/names.h"
 #include "model/node.h"
+#include "model/phase.h"
 #include "model/sequence.h"
 #include "model/shared_bytes.h"
 
@@ -216,11 +217,14 @@ struct EnsembleStatus {
     ServerId id;
     StorageId storage;
     std::string not_serving;
-    bool lost_data = false;
+    Phase phase = Phase::kMember;
     bool needs_bootstrap = false;
     ClusterId configured_cluster;
     Term last_log_term;
     Revision last_log_revision;
+    Membership known_servers = {};
+    StartCount start = {};
+    std::string restore_error = {};
     friend bool operator==(const Server&, const Server&) = default;
   };
   ClusterId cluster;

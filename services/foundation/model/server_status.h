@@ -14,6 +14,7 @@
 #include "model/inspection.h"
 #include "model/last_backup.h"
 #include "model/move.h"
+#include "model/phase.h"
 #include "model/reply.h"
 
 namespace pando::model {
@@ -53,8 +54,7 @@ struct ServerStatus {
   uint64_t disk_wait_ms = 0;
   // The state is not known to lack anything that this server had applied before its start.
   bool readable = false;
-  // This server is not a member with its data directory yet, or still waits for its vote.
-  bool rejoining = false;
+  Phase phase = Phase::kMember;
   uint64_t disk_free_bytes = 0;
   bool no_space = false;
   bool overloaded = false;

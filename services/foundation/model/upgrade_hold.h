@@ -1,5 +1,5 @@
 // How a member says that it holds upgrades: the ensemble then keeps the version of its state
-// machine until an administrator raises it (replica/upgrade_hold.h).
+// machine until an administrator raises it (replica/members/upgrade_hold.h).
 //
 // Older servers must decode the Hello and the membership that say so, and neither has room for a
 // new field. So the mark is a value of Member::version_min that no binary has, since versions begin

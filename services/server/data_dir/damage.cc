@@ -18,8 +18,6 @@ const char* PartName(DamagedPart part) {
       return "snapshot";
     case DamagedPart::kChanges:
       return "changes";
-    case DamagedPart::kQuorum:
-      return "quorum";
     case DamagedPart::kIdentity:
       return "identity";
   }

@@ -11,19 +11,13 @@
 #include "admin/metrics.h"
 #include "base/mutex.h"
 #include "base/time.h"
+#include "model/restart_cause.h"
 
 namespace pando::server {
 
-// These are the parts of a data directory. The file CURRENT counts as part of the tree. kQuorum
-// is only the cause of a restart: the other voters have lost their data (quorum_recovery.h).
-enum class DamagedPart : uint8_t { kLog, kTree, kSnapshot, kChanges, kQuorum, kIdentity };
+using model::Damage;
+using model::DamagedPart;
 const char* PartName(DamagedPart part);
-
-struct Damage {
-  DamagedPart part = DamagedPart::kLog;
-  // This describes the damage, and names the file.
-  std::string what;
-};
 
 // This is data that was set aside, and that only an operator may delete.
 struct KeptData {

@@ -14,6 +14,7 @@
 #include "data_dir/admin_credential.h"
 #include "posix/volume.h"
 #include "store/data_dir.h"
+#include "store/exchange.h"
 #include "store/set_aside.h"
 
 namespace pando::server {
@@ -124,9 +125,12 @@ absl::Status CheckForeignFiles(posix::PosixDisk* disk) {
   absl::StatusOr<std::vector<std::string>> names = ListContents(disk);
   if (!names.ok()) return names.status();
   const bool adopted = std::ranges::any_of(*names, [](const std::string& name) {
-    return name == store::kIdentityFile || store::IsSetAsideEntry(name);
+    return name == store::kIdentityFile || store::IsSetAsideEntry(name) ||
+           name.starts_with(store::kPredecessorPrefix);
   });
-  std::erase_if(*names, [](const std::string& name) { return store::IsDataDirEntry(name); });
+  std::erase_if(*names, [](const std::string& name) {
+    return store::IsDataDirEntry(name) || name.starts_with(store::kPredecessorPrefix);
+  });
   if (names->empty()) return absl::OkStatus();
   const Program* const program = FindProgram(*disk, *names);
   const std::string found = DescribeContents(disk, *names);

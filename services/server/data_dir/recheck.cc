@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
-#include <vector>
 
 #include "absl/strings/str_cat.h"
-#include "data_dir/log_check.h"
 #include "data_dir/repair.h"
 #include "posix/clock.h"
 #include "posix/posix_disk.h"
 #include "posix/uncached_disk.h"
-#include "store/data_dir.h"
 #include "store/set_aside.h"
 
 namespace pando::server {
@@ -20,21 +17,6 @@ namespace {
 // The pause is this many times as long as the last check, because the server may be receiving its
 // data on the same disk.
 constexpr int kPausePerCheck = 4;
-
-bool ShowsData(io::Disk* disk) {
-  // A log that is not in damaged/ may have been moved back.
-  const std::string log = absl::StrCat(store::kDamagedDir, "/", kWalDir);
-  if (absl::IsNotFound(disk->List(log).status())) return true;
-  const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenToRecover(disk);
-  if (dir.ok() && dir->identity().cluster) return true;
-  // A directory that was just restored has a tree, but no cluster id.
-  const std::vector<std::string> names = disk->List(".").value_or(std::vector<std::string>());
-  return std::any_of(names.begin(), names.end(), [disk](const std::string& name) {
-    if (store::StateOf(name) == 0) return false;
-    const absl::StatusOr<StoredState> tree = OpenStoredTree(disk, name);
-    return tree.ok() && tree->mark.revision;
-  });
-}
 
 }  // namespace
 
@@ -46,19 +28,13 @@ absl::Status CheckSound(io::Disk* disk) {
                                           : absl::DataLossError("the tree is missing");
 }
 
-absl::Status VerifySetAsideData(const std::string& data_dir, const std::function<bool()>& goes_on) {
-  const absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk = posix::PosixDisk::Open(
-      absl::StrCat(data_dir, "/", store::kDamagedDir), posix::PosixDisk::IfMissing::kFail, 0);
+absl::Status VerifyUncached(const std::string& dir, const std::function<bool()>& goes_on) {
+  const absl::StatusOr<std::unique_ptr<posix::PosixDisk>> disk =
+      posix::PosixDisk::Open(dir, posix::PosixDisk::IfMissing::kFail, 0);
   if (!disk.ok()) return disk.status();
   (*disk)->WaitWithoutLimit();
   posix::UncachedDisk uncached(disk->get(), [&](size_t) { return goes_on(); });
   return CheckSound(&uncached);
-}
-
-absl::Status ForbidPuttingBackOverData(io::Disk* disk) {
-  const absl::StatusOr<bool> may_put_back = store::MayPutBack(disk);
-  if (!may_put_back.ok() || !*may_put_back) return may_put_back.status();
-  return ShowsData(disk) ? store::ForbidPuttingBack(disk) : absl::OkStatus();
 }
 
 Recheck::Recheck(std::string data_dir, std::function<void()> on_sound)
@@ -76,7 +52,8 @@ void Recheck::Run() {
   const auto goes_on = [this] { return Pause(base::Duration(0)); };
   for (base::Duration pause = kRecheckInterval; Pause(pause);) {
     const base::Instant started = posix::Now();
-    if (VerifySetAsideData(data_dir_, goes_on).ok() && goes_on()) return on_sound_();
+    if (VerifyUncached(absl::StrCat(data_dir_, "/", store::kDamagedDir), goes_on).ok() && goes_on())
+      return on_sound_();
     pause = std::max(kRecheckInterval, (posix::Now() - started) * kPausePerCheck);
   }
 }

@@ -4,7 +4,7 @@
 //
 // That is safe for Raft. The data has every vote and entry that its storage id has acknowledged, so
 // it returns like a server that was down for a while. If a leader has replaced that id meanwhile,
-// it treats the data like any other directory that is no member. The successor, which is deleted,
+// it treats the data like any other directory that is no member. The stand-in, which is deleted,
 // has applied nothing. It ends like a server that loses its disk, because its storage id is never
 // used again.
 #ifndef PANDO_DATA_DIR_RECHECK_H_
@@ -28,13 +28,9 @@ inline constexpr base::Duration kRecheckInterval = std::chrono::seconds(1);
 // Returns OK if the data dir passes `pandod --check`, and otherwise the first damage.
 absl::Status CheckSound(io::Disk* disk);
 
-// Runs CheckSound on the folder damaged/ of `data_dir`. It reads past the page cache, and gives up
+// Runs CheckSound on the folder `dir`. It reads past the page cache, and gives up
 // when `goes_on` returns false. Any thread may call `goes_on`.
-absl::Status VerifySetAsideData(const std::string& data_dir, const std::function<bool()>& goes_on);
-
-// Calls store::ForbidPuttingBack if the dir can be seen to have data. An operator may have moved
-// that data there, or a version of Pando that puts nothing back may have run on the dir.
-absl::Status ForbidPuttingBackOverData(io::Disk* disk);
+absl::Status VerifyUncached(const std::string& dir, const std::function<bool()>& goes_on);
 
 // Recheck verifies the data that was set aside while the server runs. It owns the thread
 // pando-recheck. Server owns it, and it is thread-safe.

@@ -147,6 +147,14 @@ absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model:
   return snapshot;
 }
 
+absl::Status DamagedLog(const Config& config, const absl::Status& status) {
+  if (!absl::IsDataLoss(status)) return status;
+  return absl::DataLossError(absl::StrCat(
+      config.data_dir, "/", status.message(),
+      "; acknowledged writes may be lost. Put back what is missing, replace this server, or, if it "
+      "is the only one, restore a backup (docs/backups.md)"));
+}
+
 absl::StatusOr<bool> CanRepairFromPeers(const Config& config, io::Disk* disk) {
   PANDO_RETURN_IF_ERROR(store::CheckNotCondemned(disk));
   if (!HasServerRun(disk)) return false;

@@ -52,6 +52,9 @@ absl::StatusOr<Verified> VerifyDataDir(io::Disk* disk);
 // without a gap, at least up to the revision `stored`.
 absl::StatusOr<model::Revision> FindSnapshotToRebuildFrom(io::Disk* disk, model::Revision stored);
 
+// Adds to the error of a damaged log what can be done.
+absl::Status DamagedLog(const Config& config, const absl::Status& status);
+
 // Returns true if a server has run on the dir, and its ensemble has another voter. Returns an error
 // if the data must be left alone because it is condemned or of a newer version.
 absl::StatusOr<bool> CanRepairFromPeers(const Config& config, io::Disk* disk);

@@ -6,6 +6,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
@@ -13,8 +14,10 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -22,6 +25,8 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/remembered.h"
+#include "base/wire.h"
+#include "codec/membership.h"
 #include "posix/clock.h"
 #include "posix/descriptor.h"
 #include "posix/shortage.h"
@@ -29,18 +34,9 @@
 namespace pando::server {
 namespace {
 
-// The value of this environment variable has one line for each RestartField. The last field, kWhat,
-// may have several lines. It is empty if the restart is not for damage.
+// The value of this environment variable has one line for each RestartField.
 constexpr char kRestartVariable[] = "PANDOD_RESTART";
-enum RestartField : size_t {
-  kRestarts,
-  kInherited,
-  kInputs,
-  kProcessName,
-  kPart,
-  kWhat,
-  kRestartFields
-};
+enum RestartField : size_t { kRestarts, kInherited, kInputs, kProcessName, kCause, kRestartFields };
 
 constexpr base::Duration kQuickRestart = std::chrono::minutes(1);
 
@@ -93,17 +89,65 @@ bool RestoreInputs(const std::string& descriptor) {
   return ::pread(file, bytes.data(), bytes.size(), 0) == size && base::RestoreRemembered(bytes);
 }
 
+std::string DescribeCause(const model::RestartCause& cause) {
+  if (const auto* damage = std::get_if<Damage>(&cause))
+    return damage->what.substr(0, base::kLogValueBytesMax);
+  if (const auto* succession = std::get_if<model::Succession>(&cause)) {
+    return absl::StrCat("an operator has run `pando ",
+                        succession->upload != 0 ? "restore`" : "recover-quorum`");
+  }
+  return std::holds_alternative<model::Superseded>(cause)
+             ? "the ensemble has a successor"
+             : "the data that was set aside can be read again";
+}
+
+// Only the same binary reads this, so it has no version.
+std::string EncodeCause(const model::RestartCause& cause) {
+  std::string bytes;
+  base::Writer out(&bytes);
+  out.Varint(cause.index());
+  if (const auto* damage = std::get_if<Damage>(&cause)) {
+    out.Byte(static_cast<uint8_t>(damage->part));
+    out.Bytes(DescribeCause(cause));
+  } else if (const auto* succession = std::get_if<model::Succession>(&cause)) {
+    out.Varint(succession->upload);
+    out.Varint(succession->origin);
+    out.Varint(succession->above.value());
+    out.Varint(succession->term.value());
+    out.Bytes(codec::EncodeMembership(succession->members));
+  }
+  return bytes;
+}
+
+bool DecodeCause(std::string_view bytes, model::RestartCause* cause) {
+  base::Reader in(bytes);
+  const std::array<model::RestartCause, 4> kinds = {std::monostate(), Damage(), model::Succession(),
+                                                    model::Superseded()};
+  const uint64_t kind = in.Varint();
+  if (kind >= kinds.size()) return false;
+  model::RestartCause read = kinds[kind];
+  if (auto* damage = std::get_if<Damage>(&read)) {
+    damage->part = std::min(static_cast<DamagedPart>(in.Byte()), DamagedPart::kIdentity);
+    damage->what = in.Bytes();
+  } else if (auto* succession = std::get_if<model::Succession>(&read)) {
+    succession->upload = in.Varint();
+    succession->origin = in.Varint();
+    succession->above = model::Revision(in.Varint());
+    succession->term = model::Term(in.Varint());
+    if (!codec::DecodeMembership(in.Bytes(), &succession->members)) return false;
+  }
+  if (in.done()) *cause = std::move(read);
+  return in.done();
+}
+
 }  // namespace
 
 Restart::Restart(char* const* argv) : argv_(argv), started_(posix::Now()) {
   const char* const value = std::getenv(kRestartVariable);
-  const std::vector<std::string> fields =
-      absl::StrSplit(value != nullptr ? value : "", absl::MaxSplits('\n', kWhat));
+  const std::vector<std::string> fields = absl::StrSplit(value != nullptr ? value : "", '\n');
   ::unsetenv(kRestartVariable);
-  uint32_t part = 0;
   if (fields.size() != kRestartFields || !absl::SimpleAtoi(fields[kRestarts], &restarts_) ||
-      !absl::SimpleAtoi(fields[kPart], &part) ||
-      part > static_cast<uint32_t>(DamagedPart::kIdentity)) {
+      !DecodeCause(absl::HexStringToBytes(fields[kCause]), &cause_)) {
     inherited_ = absl::StrJoin(OpenDescriptors(), ",");
     return;
   }
@@ -116,17 +160,17 @@ Restart::Restart(char* const* argv) : argv_(argv), started_(posix::Now()) {
   // The kernel has named this process "exe", after /proc/self/exe, so it gets its earlier name
   // back.
   ::prctl(PR_SET_NAME, fields[kProcessName].c_str());
-  if (!fields[kWhat].empty()) cause_ = Damage{static_cast<DamagedPart>(part), fields[kWhat]};
 }
 
-void Restart::Request(Damage damage) {
+void Restart::Request(model::RestartCause cause) {
+  const std::string what = DescribeCause(cause);
   {
     const base::MutexLock lock(&mutex_);
-    if (!requested_) requested_ = damage;
+    if (!requested_) requested_ = std::move(cause);
     ::kill(::getpid(), SIGHUP);
     while (!forbidden_) forbidden_changed_.Wait(&mutex_);
   }
-  base::Fatal(damage.what);
+  base::Fatal(what);
 }
 
 void Restart::RequestToPutBack() {
@@ -144,15 +188,21 @@ void Restart::Forbid() {
 void Restart::RunIfRequested() {
   const base::MutexLock lock(&mutex_);
   if (!requested_ && !puts_back_) return;
-  const Damage damage = requested_.value_or(Damage());
-  const std::string what = requested_ ? damage.what.substr(0, base::kLogValueBytesMax)
-                                      : "the data that was set aside can be read again";
-  const int restarts = posix::Now() - started_ < kQuickRestart ? restarts_ + 1 : 1;
+  const model::RestartCause cause = requested_.value_or(model::RestartCause());
+  const std::string what = DescribeCause(cause);
+  const bool is_ordered = requested_ && !std::holds_alternative<Damage>(cause);
+  const int restarts =
+      is_ordered ? 0 : (posix::Now() - started_ < kQuickRestart ? restarts_ + 1 : 1);
   if (restarts > kQuickRestartsMax) {
     base::Fatal(absl::StrCat(what, "; damage has come back after each of ", kQuickRestartsMax,
                              " repairs in a row: replace the disk"));
   }
-  base::Log(base::Severity::kError, "restarting to repair the data directory", {{"damage", what}});
+  if (is_ordered) {
+    base::Log(base::Severity::kWarning, "restarting to replace the data", {{"reason", what}});
+  } else {
+    base::Log(base::Severity::kError, "restarting to repair the data directory",
+              {{"damage", what}});
+  }
   const absl::StatusOr<int> inputs = SaveInputs();
   if (!inputs.ok())
     base::Fatal(absl::StrCat(what, "; cannot restart: ", inputs.status().message()));
@@ -160,7 +210,7 @@ void Restart::RunIfRequested() {
   ::prctl(PR_GET_NAME, name.data());
   std::string variable =
       absl::StrCat(kRestartVariable, "=", restarts, "\n", inherited_, "\n", *inputs, "\n",
-                   name.data(), "\n", static_cast<int>(damage.part), "\n", requested_ ? what : "");
+                   name.data(), "\n", absl::BytesToHexString(EncodeCause(cause)));
   // The variable is passed in a copy of the environment. setenv is not safe here, because other
   // threads may be reading the environment.
   std::vector<char*> variables = {variable.data()};

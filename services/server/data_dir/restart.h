@@ -3,14 +3,14 @@
 //
 // The main thread executes the new program, because that program inherits the signal mask and the
 // scheduling policy of the calling thread. Another thread that finds damage wakes the main thread
-// with SIGHUP. An environment variable tells the new program what the damage was.
+// with SIGHUP. An environment variable tells the new program the cause.
 //
 // The new program gets the inputs that this one has read (base/remembered.h), so it runs with the
 // same settings. They may hold secrets, so they are passed in a file in memory that has no name.
 //
 // Main() owns this object. Each method says which thread may call it.
 //
-// Invariant: `requested_` keeps the first damage that was reported.
+// Invariant: `requested_` keeps the first cause that was reported.
 //
 // Invariant: once `forbidden_` is true, it stays true.
 #ifndef PANDO_DATA_DIR_RESTART_H_
@@ -36,14 +36,13 @@ class Restart {
   // a file or starts a thread. `argv` must outlive this object.
   explicit Restart(char* const* argv);
 
-  // Returns the damage that the earlier program had found, or nothing if this process has not been
-  // restarted for damage.
-  const std::optional<Damage>& cause() const { return cause_; }
+  // Returns why the earlier program has restarted.
+  const model::RestartCause& cause() const { return cause_; }
 
   // Asks the main thread to restart the process, and blocks until it does. The process exits with
   // status 70 instead if the server is being stopped, or after kQuickRestartsMax quick restarts.
   // Any thread but the main thread may call this.
-  [[noreturn]] void Request(Damage damage) PANDO_EXCLUDES(mutex_);
+  [[noreturn]] void Request(model::RestartCause cause) PANDO_EXCLUDES(mutex_);
   // Asks the main thread to restart the process, so that the start can put back the data that was
   // set aside. Any thread may call this, and it does not block.
   void RequestToPutBack() PANDO_EXCLUDES(mutex_);
@@ -64,11 +63,11 @@ class Restart {
   std::string inherited_;
   // This counts the quick restarts in a row that have led to this program.
   int restarts_ = 0;
-  std::optional<Damage> cause_;
+  model::RestartCause cause_;
 
   base::Mutex mutex_;
   base::CondVar forbidden_changed_;
-  std::optional<Damage> requested_ PANDO_GUARDED_BY(mutex_);
+  std::optional<model::RestartCause> requested_ PANDO_GUARDED_BY(mutex_);
   bool puts_back_ PANDO_GUARDED_BY(mutex_) = false;
   bool forbidden_ PANDO_GUARDED_BY(mutex_) = false;
 };

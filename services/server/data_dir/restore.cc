@@ -26,6 +26,7 @@
 #include "posix/posix_disk.h"
 #include "posix/random.h"
 #include "store/data_dir.h"
+#include "store/peers_file.h"
 #include "store/snapshot_file.h"
 #include "store/state_writer.h"
 
@@ -97,6 +98,8 @@ struct InitialState {
   machine::Machine::Counts before;
   machine::Machine::Counts after;
   std::unique_ptr<machine::Machine> machine;
+  // These tell a server that has yet to form its ensemble that the backup had several members.
+  std::vector<io::PeerPosition> peers = {};
 };
 
 // The id of a new session is its revision, so revisions must not reach the id of a session that has
@@ -111,7 +114,8 @@ model::Revision AboveNearSessions(model::Revision revision, const machine::Machi
 }
 
 absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
-                                  const model::Membership& members) {
+                                  const model::Membership& members,
+                                  const model::Succession* succession) {
   auto loaded = std::make_unique<machine::Machine>();
   machine::Machine& machine = *loaded;
   const absl::StatusOr<store::SnapshotHeader> header = backup.Read(
@@ -120,6 +124,7 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
   PANDO_RETURN_IF_ERROR(
       base::Annotate(machine.FinishLoad(header->mark.revision, header->mark.digest), backup.path));
   PANDO_RETURN_IF_ERROR(CheckMachineVersion(backup.path, machine.version()));
+  if (succession != nullptr) above = succession->Base(header->mark.revision, posix::WallNow());
   const model::Revision base = std::max(header->mark.revision, above);
   if (base.value() > model::kRestoreRevisionMax) {
     return absl::DataLossError(
@@ -127,10 +132,22 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, model::Revision above,
   }
   InitialState initial{.from = *header, .before = machine.counts(), .machine = std::move(loaded)};
   initial.mark.revision = AboveNearSessions(base + model::kRestoreRevisionGap, machine);
-  initial.mark.term = header->mark.term;
-  const uint64_t origin = model::OriginOf(
-      machine.cluster(),
-      base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()));
+  initial.mark.term = succession != nullptr
+                          ? succession->BaseTerm(header->mark.term, posix::WallNow())
+                          : header->mark.term;
+  uint64_t origin = succession != nullptr ? succession->origin : 0;
+  if (origin == 0 && machine.cluster() && succession != nullptr) {
+    origin = model::OriginOfSuccessor(machine.cluster(), machine.origin());
+  } else if (origin == 0) {
+    origin = model::OriginOf(
+        machine.cluster(),
+        base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()));
+  }
+  if (members.members.empty() && machine.membership().members.size() > 1) {
+    for (const model::Member& member : machine.membership().members) {
+      if (member.storage) initial.peers.push_back({.storage = member.storage});
+    }
+  }
   // A state that no ensemble has served comes from ZooKeeper, and has sessions only on request.
   const bool keep_sessions = !machine.cluster();
   initial.changed.Add(
@@ -168,7 +185,8 @@ absl::Status NotEmpty(const std::string& path, const std::string& what,
                                                     "; name an empty or new directory", advice));
 }
 
-absl::StatusOr<InitialState> Restore(const Config& config, const model::Membership& members) {
+absl::StatusOr<InitialState> Restore(const Config& config, const model::Membership& members,
+                                     const model::Succession* succession) {
   absl::StatusOr<Backup> backup = OpenBackup(config.restore_file);
   if (!backup.ok()) return backup.status();
   std::error_code error;
@@ -194,7 +212,7 @@ absl::StatusOr<InitialState> Restore(const Config& config, const model::Membersh
     return lock.status();
   }
 
-  absl::StatusOr<InitialState> initial = Plan(*backup, config.restore_above, members);
+  absl::StatusOr<InitialState> initial = Plan(*backup, config.restore_above, members, succession);
   if (!initial.ok()) return initial.status();
 
   const io::StateMark& mark = initial->mark;
@@ -208,6 +226,9 @@ absl::StatusOr<InitialState> Restore(const Config& config, const model::Membersh
     PANDO_RETURN_IF_ERROR(Write(*backup, *initial, writer->get()));
     const absl::StatusOr<store::State> state = (*writer)->Finish();
     if (!state.ok()) return state.status();
+  }
+  if (!initial->peers.empty()) {
+    PANDO_RETURN_IF_ERROR(store::WritePeerPositions(disk->get(), initial->peers));
   }
   const model::Member* const self = members.Find(config.id);
   const store::Identity identity{
@@ -231,15 +252,15 @@ absl::Status CheckCanRestoreTo(const std::string& data_dir) {
                   AdviceOnContents(disk->get(), *names));
 }
 
-absl::StatusOr<std::unique_ptr<machine::Machine>> RestoreMember(const Config& config,
-                                                                const model::Membership& members) {
-  absl::StatusOr<InitialState> initial = Restore(config, members);
+absl::StatusOr<std::unique_ptr<machine::Machine>> RestoreMember(
+    const Config& config, const model::Membership& members, const model::Succession* succession) {
+  absl::StatusOr<InitialState> initial = Restore(config, members, succession);
   if (!initial.ok()) return initial.status();
   return std::move(initial->machine);
 }
 
 int RestoreDataDir(const Config& config) {
-  const absl::StatusOr<InitialState> initial = Restore(config, {});
+  const absl::StatusOr<InitialState> initial = Restore(config, {}, /*succession=*/nullptr);
   if (!initial.ok()) return PrintFailure(initial.status());
   const bool kept = initial->after.sessions > 0;
   std::printf("%s\n",

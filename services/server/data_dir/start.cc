@@ -1,20 +1,20 @@
 #include "data_dir/start.h"
 
+#include <algorithm>
 #include <chrono>
-#include <cstdio>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "base/rng.h"
 #include "data_dir/foreign_files.h"
 #include "data_dir/log_check.h"
-#include "data_dir/offline.h"
-#include "data_dir/quorum_recovery.h"
 #include "data_dir/recheck.h"
 #include "data_dir/repair.h"
 #include "data_dir/set_aside_data.h"
+#include "data_dir/successor.h"
 #include "machine/machine.h"
 #include "posix/clock.h"
 #include "posix/random.h"
@@ -24,6 +24,7 @@
 #include "store/recover.h"
 #include "store/set_aside.h"
 #include "store/snapshot_file.h"
+#include "store/starter.h"
 
 namespace pando::server {
 namespace {
@@ -76,22 +77,13 @@ absl::Status DamagedTree(const Config& config, const absl::Status& status) {
 
 // A restored server cannot follow another ensemble's log, whose revisions are far below its own.
 absl::Status CheckCanJoin(const Config& config, const machine::Machine& machine) {
-  const bool restored = machine.origin() != 0 && !machine.cluster();
+  const bool restored = machine.is_restored() && !machine.cluster();
   const bool has_members = !machine.membership().members.empty();
   if (!restored || has_members || config.join.empty()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat(config.data_dir,
                    " was restored from a backup: its server forms a new ensemble with "
                    "--initial-cluster, and cannot --join an existing one"));
-}
-
-// Adds to the error of a damaged log what can be done.
-absl::Status DamagedLog(const Config& config, const absl::Status& status) {
-  if (!absl::IsDataLoss(status)) return status;
-  return absl::DataLossError(absl::StrCat(
-      config.data_dir, "/", status.message(),
-      "; acknowledged writes may be lost. Put back what is missing, replace this server, or, if it "
-      "is the only one, restore a backup (docs/backups.md)"));
 }
 
 // Returns true if the disk cannot even read the smallest file. The cause of a failed start is then
@@ -101,30 +93,33 @@ bool FailsToRead(posix::PosixDisk* disk) {
   return absl::IsDataLoss(io::ReadFile(&uncached, store::kIdentityFile).status());
 }
 
-// Returns true if all files pass `pandod --check` when they are read past the page cache.
-bool IsSound(posix::PosixDisk* disk) {
-  posix::UncachedDisk uncached(disk, [](size_t) { return true; });
-  return CheckSound(&uncached).ok();
-}
-
-// Opens the parts of a locked data dir, and repairs them. Each repair is tried once:
-//
-//   load ── damaged ──► rebuild the tree, load ── damaged ──► set all data aside, load
-//
-// Data that was set aside as damaged is put back first, if it is sound by now (recheck.h).
-class Loader {
+// Loader opens the files of a locked data directory, for the steps of store/starter.h.
+class Loader : public store::DataLoader {
  public:
   Loader(const Config& config, OpenOptions& options, Opened* opened)
       : config_(config), options_(options), opened_(*opened), disk_(opened->disk.get()) {}
 
   // Goes on trying while a repair fails because the disk fails as a whole.
-  absl::Status LoadOrWait();
+  absl::StatusOr<store::Started> StartOrWait();
 
  private:
-  absl::Status LoadOrRepair();
-  absl::Status PutBackIfSound();
-  // Sets `damage_` if it fails for a reason that a repair may remove.
-  absl::Status Load();
+  Outcome Load(const Damage* known) override;
+  bool HasTree() override;
+  bool IsSound(const std::string& dir) override;
+  model::ClusterId ClusterOf(const std::string& dir) override { return ReadClusterOf(PathOf(dir)); }
+  absl::StatusOr<bool> RebuildTree() override;
+  absl::StatusOr<bool> HasPeers() override;
+  absl::Status BuildSuccessor(const model::Succession& succession) override {
+    return server::BuildSuccessor(config_, disk_, succession);
+  }
+  void OnDamage(const Damage& damage) override { options_.record->Add(damage); }
+  void OnChange(store::StartStep step, const std::string& dir) override;
+  void OnSuccessionFailed(const absl::Status& error) override;
+
+  std::string PathOf(const std::string& dir) const {
+    return absl::StrCat(config_.data_dir, "/", dir);
+  }
+  // These set `damage_` if they fail for a reason that a repair may remove.
   absl::Status OpenIdentity();
   absl::Status LoadTreeAndLog();
   absl::Status CheckLog(const absl::StatusOr<wal::Replayed>& log, const machine::Machine& machine);
@@ -132,9 +127,6 @@ class Loader {
   absl::Status OpenLog(const wal::Options& options, wal::Replayed replayed);
   // Notes that `part` is damaged if `status` is DATA_LOSS. Returns it with advice.
   absl::Status Blame(DamagedPart part, const absl::Status& status);
-  // Returns false if the dir's own files do not suffice.
-  absl::StatusOr<bool> RebuildTree();
-  absl::Status StartEmpty(const Damage& damage);
 
   const Config& config_;
   OpenOptions& options_;
@@ -145,108 +137,81 @@ class Loader {
   bool new_tree_is_unreadable_ = false;  // the one that RebuildTree has begun
 };
 
-absl::Status Loader::LoadOrWait() {
+absl::StatusOr<store::Started> Loader::StartOrWait() {
   base::LogLimit limit(std::chrono::minutes(1));
   while (true) {
-    const absl::Status status = LoadOrRepair();
+    stored_ = {};
+    new_tree_is_unreadable_ = false;
+    absl::StatusOr<store::Started> started = store::StartDataDir(
+        disk_, this,
+        {config_.replica.self_repair, std::exchange(options_.cause, {}), posix::WallNow()});
+    const absl::Status& status = started.status();
     // INTERNAL is what DATA_LOSS becomes while a new state is created (store::WriteFailed).
     const bool disk_fails = absl::IsDataLoss(status) || absl::IsInternal(status);
-    if (!disk_fails || !config_.replica.self_repair) return status;
-    const bool is_successor = store::MayPutBack(disk_).value_or(false);
-    if (!is_successor && !new_tree_is_unreadable_ && !FailsToRead(disk_)) return status;
+    if (!disk_fails || !config_.replica.self_repair) return started;
+    const bool is_stand_in = store::MayPutBack(disk_).value_or(false);
+    if (!is_stand_in && !new_tree_is_unreadable_ && !FailsToRead(disk_)) return status;
     if (uint64_t suppressed = 0; limit.Due(posix::Now(), &suppressed)) {
       base::Log(base::Severity::kError,
                 "the disk fails as a whole; this server keeps its data, and waits until the disk "
                 "works again",
                 {{"error", std::string(status.message())}});
     }
-    options_.known.reset();
     opened_.wal.reset();
     opened_.state = {};
-    if (is_successor) PANDO_RETURN_IF_ERROR(store::DeleteSuccessor(disk_));
     if (!options_.pause(kRecheckInterval)) {
       return absl::CancelledError("stopped while waiting for the disk");
     }
   }
 }
 
-absl::Status Loader::PutBackIfSound() {
-  PANDO_RETURN_IF_ERROR(ForbidPuttingBackOverData(disk_));
-  const absl::StatusOr<bool> may_put_back = store::MayPutBack(disk_);
-  if (!may_put_back.ok()) return may_put_back.status();
-  if (!*may_put_back || !config_.replica.self_repair) return absl::OkStatus();
-  if (!VerifySetAsideData(config_.data_dir, [] { return true; }).ok()) return absl::OkStatus();
-  PANDO_RETURN_IF_ERROR(store::PutDataBack(disk_));
-  base::Log(base::Severity::kWarning,
-            "put the data back that was set aside, because it is sound; the disk had failed to "
-            "read it for a while");
-  // Any damage that the server has restarted for was in the files that are deleted now.
-  options_.known.reset();
-  opened_.damage_has_passed = true;
-  return absl::OkStatus();
+bool Loader::HasTree() {
+  const std::vector<std::string> names = disk_->List(".").value_or(std::vector<std::string>());
+  return std::ranges::any_of(names, [this](const std::string& name) {
+    if (store::StateOf(name) == 0) return false;
+    const absl::StatusOr<StoredState> tree = OpenStoredTree(disk_, name);
+    return tree.ok() && tree->mark.revision;
+  });
 }
 
-absl::Status Loader::LoadOrRepair() {
-  damage_.reset();
-  stored_ = {};
-  new_tree_is_unreadable_ = false;
-  PANDO_RETURN_IF_ERROR(store::ResumeMoving(disk_));
-  PANDO_RETURN_IF_ERROR(PutBackIfSound());
-  // The reads that have failed before the restart may work again. Rebuilding a sound tree would
-  // cost its history.
-  if (options_.known && options_.known->part == DamagedPart::kTree && IsSound(disk_)) {
-    base::Log(base::Severity::kWarning,
-              "the tree is sound; the disk had failed to read it for a while");
-    options_.known.reset();
-    opened_.damage_has_passed = true;
-  }
-  const std::optional<Damage>& known = options_.known;
-  if (known && absl::IsNotFound(disk_->List(kWalDir).status()) &&
-      absl::IsNotFound(store::DataDir::OpenToRecover(disk_).status())) {
-    // The dir was deleted under the running server, which must not serve an empty tree now.
-    options_.record->Add(*known);
-    return StartEmpty(*known);
-  }
-  absl::Status status = OpenIdentity();
-  if (status.ok() && known && known->part != DamagedPart::kIdentity) {
-    status = Blame(known->part, absl::DataLossError(known->what));
-  } else if (status.ok()) {
-    if (known) options_.record->Add(*known);
-    status = LoadTreeAndLog();
-  }
-  if (!damage_ || !config_.replica.self_repair) return status;
+bool Loader::IsSound(const std::string& dir) {
+  return VerifyUncached(PathOf(dir), [] { return true; }).ok();
+}
 
-  options_.record->Add(*damage_);
-  opened_.state = {};
-  const absl::StatusOr<bool> is_successor = store::MayPutBack(disk_);
-  if (!is_successor.ok()) return is_successor.status();
-  if (*is_successor) {
-    PANDO_RETURN_IF_ERROR(store::DeleteSuccessor(disk_));
-    return Load();
-  }
-  if (damage_->part == DamagedPart::kTree) {
-    const absl::StatusOr<bool> rebuilt = RebuildTree();
-    if (!rebuilt.ok()) return rebuilt.status();
-    if (*rebuilt) status = Load();
-    if (!damage_) return status;
-    opened_.state = {};
-  }
+absl::StatusOr<bool> Loader::HasPeers() {
   const absl::StatusOr<bool> has_peers = CanRepairFromPeers(config_, disk_);
-  if (!has_peers.ok()) return base::Annotate(has_peers.status(), config_.data_dir);
-  return *has_peers ? StartEmpty(*damage_) : status;
+  return has_peers.ok() ? has_peers : base::Annotate(has_peers.status(), config_.data_dir);
 }
 
-absl::Status Loader::StartEmpty(const Damage& damage) {
-  // A running server restarts for its log only if that lacks entries which it has acknowledged, as
-  // an old copy does. No check of the files can refute that.
-  const bool lacks_entries = options_.known && options_.known->part == DamagedPart::kLog;
-  PANDO_RETURN_IF_ERROR(lacks_entries ? store::SetDataAside(disk_, damage.what)
-                                      : store::SetDamagedDataAside(disk_, damage.what));
-  base::Log(base::Severity::kWarning,
-            "set the damaged data aside; this server starts empty, and has no vote until it has "
-            "got the data from the other servers",
-            {{"moved_to", std::string(absl::StrCat(config_.data_dir, "/", store::kDamagedDir))}});
-  return Load();
+void Loader::OnChange(store::StartStep step, const std::string& dir) {
+  using enum store::StartStep;
+  constexpr base::Severity kWarning = base::Severity::kWarning;
+  if (step == kPutBack || step == kVerifyTree) opened_.damage_has_passed = true;
+  if (step == kPutBack) {
+    base::Log(kWarning,
+              "put the data back that was set aside, because it is sound; the disk had failed to "
+              "read it for a while");
+  } else if (step == kVerifyTree) {
+    base::Log(kWarning, "the tree is sound; the disk had failed to read it for a while");
+  } else if (step == kSetAside) {
+    base::Log(kWarning,
+              "set the damaged data aside; this server starts empty, and has no vote until it has "
+              "got the data from the other servers",
+              {{"moved_to", PathOf(dir)}});
+  } else if (step == kBecomeSuccessor) {
+    base::Log(kWarning, "this server is the only voter of a restored ensemble",
+              {{"old_data", PathOf(dir)}});
+  } else if (step == kYieldToSuccessor) {
+    base::Log(kWarning, "this server starts empty, and gets its data from the restored ensemble",
+              {{"old_data", PathOf(dir)}});
+  }
+}
+
+void Loader::OnSuccessionFailed(const absl::Status& error) {
+  opened_.recovered.succession_error = static_cast<std::string>(error.message());
+  base::Log(base::Severity::kError,
+            "cannot replace the data; this server keeps its old data and ensemble",
+            {{"error", opened_.recovered.succession_error}});
 }
 
 absl::StatusOr<bool> Loader::RebuildTree() {
@@ -272,10 +237,16 @@ absl::Status Loader::Blame(DamagedPart part, const absl::Status& status) {
   return part == DamagedPart::kTree ? DamagedTree(config_, status) : DamagedLog(config_, status);
 }
 
-absl::Status Loader::Load() {
-  damage_.reset();
-  PANDO_RETURN_IF_ERROR(OpenIdentity());
-  return LoadTreeAndLog();
+Loader::Outcome Loader::Load(const Damage* known) {
+  absl::Status status = OpenIdentity();
+  if (status.ok() && known != nullptr && known->part != DamagedPart::kIdentity) {
+    status = Blame(known->part, absl::DataLossError(known->what));
+  } else if (status.ok()) {
+    if (known != nullptr) OnDamage(*known);
+    status = LoadTreeAndLog();
+  }
+  if (damage_) opened_.state = {};
+  return {status, std::exchange(damage_, std::nullopt)};
 }
 
 absl::Status Loader::OpenIdentity() {
@@ -384,24 +355,6 @@ absl::Status Loader::OpenLog(const wal::Options& options, wal::Replayed replayed
   return opened_.data_dir->DeleteOtherStates();
 }
 
-// Tells the replica that the data in `set_aside` is lost, unless the server has other data by now.
-// Data that may not be deleted stays in the dir long after its repair.
-void NoteLostData(const Config& config, const store::SetAside& set_aside, Opened* opened) {
-  model::ClusterId lost;
-  for (const std::string& dir : set_aside.data) {
-    if (!lost) lost = ReadClusterOf(absl::StrCat(config.data_dir, "/", dir));
-  }
-  const machine::Machine& machine = *opened->recovered.machine;
-  const model::Member* const self = machine.membership().Find(config.id);
-  const bool has_rejoined = self != nullptr && !self->becomes_voter &&
-                            self->storage == opened->data_dir->identity().storage;
-  const bool has_other_data =
-      machine.cluster() ? lost && machine.cluster() != lost : machine.origin() != 0;
-  if (has_rejoined || has_other_data) return;
-  opened->recovered.lost_data = true;
-  opened->recovered.lost_cluster = lost;
-}
-
 }  // namespace
 
 store::StateOptions StateOptionsOf(const Config& config, DamageRecord* record) {
@@ -426,90 +379,14 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options) {
   if (!lock.ok()) return lock.status();
   opened.lock = *std::move(lock);
 
-  if (options.known && options.known->part == DamagedPart::kQuorum) {
-    options.known.reset();
-    BeginQuorumRecovery(config, opened.disk.get());
-  }
-  PANDO_RETURN_IF_ERROR(FinishQuorumRecovery(config, opened.disk.get()));
-  PANDO_RETURN_IF_ERROR(Loader(config, options, &opened).LoadOrWait());
-  const absl::StatusOr<store::SetAside> set_aside = store::FindSetAside(opened.disk.get());
-  if (!set_aside.ok()) return set_aside.status();
-  const absl::StatusOr<bool> may_put_back = store::MayPutBack(opened.disk.get());
-  if (!may_put_back.ok()) return may_put_back.status();
-  opened.may_put_back = *may_put_back;
-  if (!set_aside->data.empty()) NoteLostData(config, *set_aside, &opened);
-  options.record->SetHasSetAside(!set_aside->data.empty() || set_aside->tree);
+  const absl::StatusOr<store::Started> started = Loader(config, options, &opened).StartOrWait();
+  if (!started.ok()) return started.status();
+  const store::StartFacts& facts = started->facts;
+  opened.may_put_back = facts.may_put_back;
+  opened.recovered.set_aside = started->set_aside;
+  options.record->SetHasSetAside(!facts.set_aside.data.empty() || facts.set_aside.tree);
   opened.disk->WaitWithoutLimit();
   return opened;
-}
-
-// --- Offline ----------------------------------------------------------------------------------
-
-namespace {
-
-// Prints what is not damage, but worth knowing.
-void PrintRemarks(const wal::CheckReport& log, const LogRange& range,
-                  const store::CheckResult& result) {
-  if (!log.torn_file.empty()) {
-    std::puts(absl::StrCat("incomplete write at ", log.torn_file, ", offset ", log.torn_offset,
-                           ": the next start removes it. After a crash this is a write that was "
-                           "never acknowledged; damage to the last write looks the same")
-                  .c_str());
-  }
-  const model::Revision snapshot =
-      result.snapshots.empty() ? model::Revision() : result.snapshots.back();
-  if (log.segments > 0 && snapshot < range.previous) {
-    std::puts(absl::StrCat("no snapshot reaches the start of the log, revision ",
-                           range.previous.value() + 1,
-                           ": unless the server has just been restored or has just received a "
-                           "snapshot, a file in snapshots/ or the oldest in wal/ is missing. No "
-                           "write is lost, and the next start takes a new snapshot")
-                  .c_str());
-  }
-}
-
-}  // namespace
-
-int CheckDataDir(const Config& config) {
-  const absl::StatusOr<Offline> offline = OpenOffline(config.data_dir, OfflineAccess::kRead);
-  if (!offline.ok()) return PrintFailure(offline.status());
-  io::Disk* const disk = offline->disk.get();
-  const absl::StatusOr<Verified> verified = VerifyDataDir(disk);
-  if (!verified.ok()) return PrintFailure(verified.status());
-  const auto& [files, log, range] = *verified;
-  for (const std::string& damage : files.damages) std::fprintf(stderr, "%s\n", damage.c_str());
-  if (!files.damages.empty()) return 1;
-  std::puts(absl::StrCat("intact: ", files.records, " records at revision ",
-                         files.mark.revision.value(), ", log to revision ", log.last.index.value(),
-                         ", ", files.snapshots.size(), " snapshots")
-                .c_str());
-  PrintRemarks(log, range, files);
-  const store::SetAside set_aside = store::FindSetAside(disk).value_or(store::SetAside());
-  for (const std::string& dir : set_aside.data) {
-    std::puts(absl::StrCat("data was set aside: the earlier data is in ", config.data_dir, "/", dir,
-                           ", which is a data directory of its own")
-                  .c_str());
-  }
-  return 0;
-}
-
-int RecoverDataDir(const Config& config) {
-  const absl::StatusOr<Offline> offline = OpenOffline(config.data_dir, OfflineAccess::kWrite);
-  if (!offline.ok()) return PrintFailure(offline.status());
-  // A tree must not be replaced by an older one that the log cannot bring up to date.
-  const absl::StatusOr<model::Revision> snapshot =
-      FindSnapshotToRebuildFrom(offline->disk.get(), model::Revision());
-  if (!snapshot.ok()) {
-    return PrintFailure(
-        base::Annotate(DamagedLog(config, snapshot.status()),
-                       "a tree rebuilt from the newest snapshot could not be used"));
-  }
-  const absl::StatusOr<io::StateMark> mark =
-      store::Recover(offline->disk.get(), *snapshot, StateOptionsOf(config));
-  if (!mark.ok()) return PrintFailure(mark.status());
-  std::printf("rebuilt the tree at revision %s; the next start applies the rest of the log\n",
-              absl::StrCat(mark->revision.value()).c_str());
-  return 0;
 }
 
 }  // namespace pando::server

@@ -47,8 +47,7 @@ struct OpenOptions {
   std::function<void(base::Duration)> on_sync;
   // Hears of all damage but that in segments of the WAL which stay. Must outlive the result.
   DamageRecord* record = nullptr;
-  // What made the server restart. A tree or log that it names is not used again.
-  std::optional<Damage> known;
+  model::RestartCause cause;
   // The state that this process has just restored into the data dir, or null.
   std::unique_ptr<machine::Machine> restored;
   // Waits for the given time, while the disk fails. Returns false if the server is to stop.
@@ -58,10 +57,6 @@ struct OpenOptions {
 // Opens the data dir, or creates it. Returns RESOURCE_EXHAUSTED if the disk is full, after deleting
 // what earlier crashes left, and CANCELLED if `pause` returns false.
 absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options);
-
-// Run pandod --check and --recover. Return the exit status: 0, or 1 after printing what is damaged.
-int CheckDataDir(const Config& config);
-int RecoverDataDir(const Config& config);
 
 }  // namespace pando::server
 

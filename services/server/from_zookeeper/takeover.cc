@@ -23,6 +23,7 @@
 #include "store/data_dir.h"
 #include "takeover/encoding.h"
 #include "takeover/readiness.h"
+#include "takeover/resumption.h"
 
 namespace pando::server {
 namespace {
@@ -174,23 +175,27 @@ absl::Status Takeover::Resume() {
   const absl::StatusOr<takeover::Record> fence = dirs_.ReadFence();
   if (!fence.ok() && !absl::IsDataLoss(fence.status())) return fence.status();
   self_.record = fence.value_or(takeover::Record());
-  const bool has_data = !EntriesOfPando(config_.data_dir).empty();
-  if (self_.record.phase == Phase::kDone) {
-    // A single server that began without data creates its directory only after the phase kDone.
-    const takeover::Plan& plan = self_.record.plan;
-    const bool began_empty = BeganEmpty(plan) && plan.members.members.size() == 1;
-    if (has_data || began_empty || config_.initial_cluster.size() != 1) return absl::OkStatus();
-    return absl::FailedPreconditionError(
-        absl::StrCat("this server has taken over from ZooKeeper before, but ", config_.data_dir,
-                     " is empty: correct --data-dir, or restore a backup"));
+  if (self_.record.phase != Phase::kDone) PANDO_RETURN_IF_ERROR(dirs_.List());
+  // A single server that began without data creates its directory only after the phase kDone.
+  const takeover::Plan& plan = self_.record.plan;
+  const bool began_empty = BeganEmpty(plan) && plan.members.members.size() == 1;
+  const takeover::Leftovers found{
+      .phase = fence.ok() ? std::optional(fence->phase) : std::nullopt,
+      .pando_has_data = !EntriesOfPando(config_.data_dir).empty(),
+      .zookeeper_has_data = dirs_.has_files(),
+      .had_only_copy = !began_empty && config_.initial_cluster.size() == 1};
+  switch (ChooseResumption(found)) {
+    case takeover::Resumption::kFollowFence:
+      return absl::OkStatus();
+    case takeover::Resumption::kRewriteFence:
+      return Store({.phase = Phase::kDone, .plan = {.members = self_.configured}});
+    case takeover::Resumption::kRefuseLostData:
+      return absl::FailedPreconditionError(
+          absl::StrCat("this server has taken over from ZooKeeper before, but ", config_.data_dir,
+                       " is empty: correct --data-dir, or restore a backup"));
+    case takeover::Resumption::kRefuseDamagedFence:
+      break;
   }
-  PANDO_RETURN_IF_ERROR(dirs_.List());
-  // Pando has data here, but the fence is damaged, or the operator has deleted it together with
-  // ZooKeeper's old files. The takeover has happened, so the fence is written again.
-  if (has_data && self_.record.phase == Phase::kWaiting && (!fence.ok() || !dirs_.has_files())) {
-    return Store({.phase = Phase::kDone, .plan = {.members = self_.configured}});
-  }
-  if (fence.ok()) return absl::OkStatus();
   return absl::DataLossError(
       absl::StrCat(fence.status().message(),
                    "; to let this server join without its data, move its folders version-2 away"));

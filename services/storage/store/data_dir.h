@@ -6,11 +6,11 @@
 //   wal/          the log
 //   state-N/      tree/ and changes/; all but CURRENT's are left by a crash, and get deleted
 //   snapshots/
-//   quorum-recovery/  only during `pando recover-quorum` (server/data_dir/quorum_recovery.h)
+//   quorum-recovery/  temporary files of a restore or a repair (exchange.h)
 //   peers         how far the other members' logs reach (peers_file.h); may be missing
 //   condemned     why the data must not be used again; usually missing
 //   claimed       the id of another ensemble that has this server as a member; usually missing
-//   damaged/, damaged-tree/, setting-aside
+//   damaged/, damaged-tree/
 //                 files that wait for a repair to end (set_aside.h); usually missing
 //
 // identity and CURRENT are short text files with a checksum in the last line. They are replaced
@@ -36,7 +36,6 @@ namespace pando::store {
 
 inline constexpr char kIdentityFile[] = "identity";
 inline constexpr char kCurrentFile[] = "CURRENT";
-inline constexpr char kQuorumRecoveryDir[] = "quorum-recovery";
 
 struct Identity {
   model::ServerId server;

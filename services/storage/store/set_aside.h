@@ -1,17 +1,17 @@
 // Files that a repair has taken out of use, and that are kept in the data dir.
 //
 //   damaged/          all data of the server, as a data dir of its own
-//   damaged/why       the reason; it is written last, so it shows that the move is complete
+//   damaged/why       the reason
 //   damaged/recheck   empty; while it exists, the data may be put back
 //   damaged-N/        an earlier damaged/; the highest N is the newest
 //   damaged-tree/     a state that was rebuilt, and the snapshots that were too damaged for that
-//   setting-aside     the reason, while the data is being moved to damaged/
-//   putting-back      empty, while the data is being moved out of damaged/
+//   before-recovery-TIME/  all data from before a restore or a recovery; only an operator deletes
+//   it
 //
-// The successor is the data dir that the server has made in the place of damaged/. It has another
+// The stand-in is the data dir that the server has made in the place of damaged/. It has another
 // storage id.
 //
-// Invariant: while MayPutBack is true, the successor has not applied the first entry of any
+// Invariant: while MayPutBack is true, the stand-in has not applied the first entry of any
 // ensemble, so it has no data and may be deleted. The evidence is only the names of files, so it is
 // also available while no file can be read.
 //
@@ -24,44 +24,39 @@
 #include <vector>
 
 #include "base/status.h"
+#include "base/time.h"
 #include "io/disk.h"
 #include "model/ids.h"
 
 namespace pando::store {
 
 inline constexpr char kDamagedDir[] = "damaged";
+inline constexpr char kWhyFile[] = "damaged/why";
 inline constexpr char kDamagedTreeDir[] = "damaged-tree";
 
-// True for the entries of the data dir that are listed above.
+// True for the entries that a repair or an exchange makes.
 bool IsSetAsideEntry(std::string_view name);
 
-// Leaves the dir without data and identity, and deletes no data. This is never undone. After a
-// crash, either nothing has been moved, or ResumeMoving moves the rest.
-[[nodiscard]] absl::Status SetDataAside(io::Disk* disk, std::string_view why);
-// The same for data that has failed to load. It may be put back, because the failure may pass.
-[[nodiscard]] absl::Status SetDamagedDataAside(io::Disk* disk, std::string_view why);
-// Completes a move to or from damaged/ that was interrupted. A start calls this before it reads any
-// file.
-[[nodiscard]] absl::Status ResumeMoving(io::Disk* disk);
+// Moves all data to damaged/, by an exchange. Data that has only failed to load may return, because
+// the failure may pass.
+[[nodiscard]] absl::Status SetDataAside(io::Disk* disk, std::string_view why, bool may_return);
 
-// Returns true from SetDamagedDataAside until ForbidPuttingBack or PutDataBack.
+// Returns true while damaged/ has data that may return. REQUIRES: no exchange is unfinished.
 [[nodiscard]] absl::StatusOr<bool> MayPutBack(io::Disk* disk);
 // A server calls this before it records the id of an ensemble. May be called while it runs.
 [[nodiscard]] absl::Status ForbidPuttingBack(io::Disk* disk);
-// Leaves the dir without data and identity. REQUIRES: MayPutBack.
-[[nodiscard]] absl::Status DeleteSuccessor(io::Disk* disk);
-// Replaces the successor by the data in damaged/. After a crash, either MayPutBack is still true,
-// or ResumeMoving moves the rest. REQUIRES: MayPutBack.
-[[nodiscard]] absl::Status PutDataBack(io::Disk* disk);
 
 // Moves away the states that are not in force, and the snapshots above `rebuilt`, which is the
 // revision that Recover has just returned. If damaged-tree/ exists already, they are deleted.
 [[nodiscard]] absl::Status SetTreeAside(io::Disk* disk, model::Revision rebuilt);
 
 struct SetAside {
-  std::vector<std::string> data;  // damaged/ and every damaged-N/, the newest first
+  std::vector<std::string> data;          // damaged/ and every damaged-N/, the newest first
+  std::vector<std::string> predecessors;  // every before-recovery-TIME/, the newest first
   bool tree = false;
 };
+// Returns a name that is newer than those of all predecessors.
+std::string NewPredecessorDir(const SetAside& found, base::WallTime now);
 // Returns which of the directories exist.
 [[nodiscard]] absl::StatusOr<SetAside> FindSetAside(io::Disk* disk);
 // Returns false if `dir`, which is one of SetAside::data, has no log, state or snapshot.

@@ -11,6 +11,7 @@
 #include "base/rng.h"
 #include "sim/sim_disk.h"
 #include "store/data_dir.h"
+#include "store/exchange.h"
 #include "store/snapshot_file.h"
 
 namespace pando::store {
@@ -40,6 +41,10 @@ class SetAsideTest : public ::testing::Test {
     }
     return true;
   }
+  absl::Status PutDataBack() {
+    PANDO_RETURN_IF_ERROR(RunExchange(disk_.get(), {kDiscardedDir, kDamagedDir}));
+    return disk_->DeleteTree(kScratchDir);
+  }
   std::vector<std::string> Names(const std::string& dir = ".") { return disk_->List(dir).value(); }
 
   std::unique_ptr<sim::SimDisk> disk_ = std::make_unique<sim::SimDisk>();
@@ -49,7 +54,7 @@ TEST_F(SetAsideTest, MovesDataAndNothingElse) {
   PutData("old");
   Put("lock", "");
   Put("photos/a", "");
-  ASSERT_EQ(SetDataAside(disk_.get(), "rot"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "rot", /*may_return=*/false), absl::OkStatus());
   EXPECT_THAT(Names(), ElementsAre("damaged", "lock", "photos"));
   EXPECT_TRUE(HasData("damaged/", "old"));
   EXPECT_EQ(io::ReadFile(disk_.get(), "damaged/why").value(), "rot\n");
@@ -62,7 +67,7 @@ TEST_F(SetAsideTest, MovesDataAndNothingElse) {
 TEST_F(SetAsideTest, KeepsAllEarlierDataAndDeletesOnlyWhatIsNamed) {
   for (const char* text : {"first", "second", "third"}) {
     PutData(text);
-    ASSERT_EQ(SetDamagedDataAside(disk_.get(), text), absl::OkStatus());
+    ASSERT_EQ(SetDataAside(disk_.get(), text, /*may_return=*/true), absl::OkStatus());
   }
   EXPECT_THAT(FindSetAside(disk_.get())->data, ElementsAre("damaged", "damaged-2", "damaged-1"));
   EXPECT_TRUE(HasData("damaged/", "third"));
@@ -75,11 +80,11 @@ TEST_F(SetAsideTest, KeepsAllEarlierDataAndDeletesOnlyWhatIsNamed) {
 TEST_F(SetAsideTest, PutsDamagedDataBackInThePlaceOfItsSuccessor) {
   PutData("old");
   Put("damaged-tree/a", "old");
-  ASSERT_EQ(SetDamagedDataAside(disk_.get(), "rot"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "rot", /*may_return=*/true), absl::OkStatus());
   PutData("successor");
   Put("state-2/a", "successor");
   ASSERT_TRUE(MayPutBack(disk_.get()).value());
-  ASSERT_EQ(PutDataBack(disk_.get()), absl::OkStatus());
+  ASSERT_EQ(PutDataBack(), absl::OkStatus());
   EXPECT_TRUE(HasData("", "old"));
   EXPECT_THAT(Names(), ElementsAre("CURRENT", "damaged-tree", "identity", "peers", "snapshots",
                                    "state-1", "wal"));
@@ -87,7 +92,7 @@ TEST_F(SetAsideTest, PutsDamagedDataBackInThePlaceOfItsSuccessor) {
 
 TEST_F(SetAsideTest, NothingIsPutBackOnceThatIsForbidden) {
   PutData("old");
-  ASSERT_EQ(SetDamagedDataAside(disk_.get(), "rot"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "rot", /*may_return=*/true), absl::OkStatus());
   ASSERT_EQ(ForbidPuttingBack(disk_.get()), absl::OkStatus());
   base::Rng rng(1);
   disk_ = disk_->Crash(&rng);
@@ -96,9 +101,9 @@ TEST_F(SetAsideTest, NothingIsPutBackOnceThatIsForbidden) {
 
 TEST_F(SetAsideTest, IntactDataIsNotPutBackAfterEarlierDamage) {
   PutData("damaged");
-  ASSERT_EQ(SetDamagedDataAside(disk_.get(), "rot"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "rot", /*may_return=*/true), absl::OkStatus());
   PutData("intact");
-  ASSERT_EQ(SetDataAside(disk_.get(), "an old copy"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "an old copy", /*may_return=*/false), absl::OkStatus());
   EXPECT_FALSE(MayPutBack(disk_.get()).value());
   EXPECT_TRUE(HasData("damaged/", "intact"));
 }
@@ -110,15 +115,15 @@ TEST_F(SetAsideTest, DataComesBackWhereverTheServerIsKilled) {
     disk_ = std::make_unique<sim::SimDisk>();
     PutData("data");
     disk_->StopAfter(steps);
-    absl::Status status = SetDamagedDataAside(disk_.get(), "rot");
+    absl::Status status = SetDataAside(disk_.get(), "rot", /*may_return=*/true);
     if (status.ok()) status = io::ReplaceFile(disk_.get(), "identity", "successor");
     if (status.ok()) status = disk_->MakeDir("wal");
-    if (status.ok()) status = PutDataBack(disk_.get());
+    if (status.ok()) status = PutDataBack();
     killed = !status.ok();
     disk_ = disk_->Kill();
-    ASSERT_EQ(ResumeMoving(disk_.get()), absl::OkStatus());
+    ASSERT_EQ(FinishExchange(disk_.get()), absl::OkStatus());
     if (MayPutBack(disk_.get()).value()) {
-      ASSERT_EQ(PutDataBack(disk_.get()), absl::OkStatus());
+      ASSERT_EQ(PutDataBack(), absl::OkStatus());
     }
     ASSERT_TRUE(HasData("", "data"));
     ASSERT_FALSE(MayPutBack(disk_.get()).value());
@@ -128,7 +133,7 @@ TEST_F(SetAsideTest, DataComesBackWhereverTheServerIsKilled) {
 TEST_F(SetAsideTest, KeepsDataThatWasMovedBack) {
   PutData("old");
   Put("damaged/why", "first");
-  ASSERT_EQ(SetDataAside(disk_.get(), "second"), absl::OkStatus());
+  ASSERT_EQ(SetDataAside(disk_.get(), "second", /*may_return=*/false), absl::OkStatus());
   EXPECT_TRUE(HasData("damaged/", "old"));
 }
 
@@ -142,16 +147,17 @@ TEST_F(SetAsideTest, CrashLeavesAllDataInPlaceOrNone) {
     const bool has_older = rng.Chance(300);
     if (has_older) {
       PutData("older");
-      ASSERT_EQ(SetDataAside(disk_.get(), "first"), absl::OkStatus());
+      ASSERT_EQ(SetDataAside(disk_.get(), "first", /*may_return=*/false), absl::OkStatus());
     }
     PutData("data");
     const bool loses_power = rng.Chance(500);
     disk_->StopAfter(rng.Below(30));
-    for (absl::Status status = SetDataAside(disk_.get(), "rot"); !status.ok(); ++resumed) {
+    for (absl::Status status = SetDataAside(disk_.get(), "rot", /*may_return=*/false); !status.ok();
+         ++resumed) {
       ASSERT_TRUE(disk_->stopped()) << status;
       disk_ = loses_power ? disk_->Crash(&rng) : disk_->Kill();
       disk_->StopAfter(rng.Below(40));
-      status = ResumeMoving(disk_.get());
+      status = FinishExchange(disk_.get());
     }
     disk_ = disk_->Kill();
     if (has_older && !loses_power) {

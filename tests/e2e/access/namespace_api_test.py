@@ -90,6 +90,7 @@ FOR_ADMINISTRATORS = {
     "ClusterService/RemoveMember", "ClusterService/TransferLeadership", "ClusterService/Snapshot",
     "ClusterService/Digest", "ClusterService/FinalizeMove", "ClusterService/Bootstrap",
     "ClusterService/RecoverQuorum", "ClusterService/FinalizeUpgrade",
+    "ClusterService/UploadBackup", "ClusterService/Restore", "ClusterService/FollowSuccessor",
 }
 # Rpcs that are only about their caller.
 WITHOUT_NODES = {

@@ -111,13 +111,9 @@ class LostMajority(RecoveryCase):
             server.spawn()
         self.expect({"no-leader": [], "server-without-data": [3, 4, 5]}, ensemble, "members")
         done = self.recover(ensemble, PATIENT)
-        self.assertIn("restart server 1 with an empty data directory", done.stderr)
+        self.assertIn("The data of server 1 is set aside", done.stderr)
         self.assertEqual(newer.pando("get", "/late").stdout, "data")
-
-        self.assertIn("was restored from", self.examine(ensemble).text("separate-ensembles"))
-        self.refuses(older, "separate ensembles", "--yes", "--lost=2,3,4,5")
-        wipe(older)
-        older.spawn()
+        harness.wait_until(lambda: list(older.data_dir.glob("before-recovery-*")), "its old data")
         self.assert_whole(ensemble)
 
     def test_a_survivor_that_has_joined_and_kept_damaged_files_goes_on(self):
@@ -233,7 +229,7 @@ class OneSurvivor(RecoveryCase):
         recovered = []
         while True:
             shutil.copytree(original, self.survivor.data_dir)
-            self.survivor.spawn(env=self.faulty(FAULT_RENAME_PATH="quorum-recovery/",
+            self.survivor.spawn(env=self.faulty(FAULT_RENAME_PATH="recovery",
                                                 FAULT_RENAME_KILLS=str(len(recovered) + 1)))
             if not self.crashes_in_recovery():
                 break

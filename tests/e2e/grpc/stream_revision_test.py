@@ -11,7 +11,9 @@ EXEMPT = {"TreeService/Watch", "TreeService/WatchMany", "SessionService/Open",
           "SessionService/Close", "HoldService/Release"}
 # These need more than a server with an empty tree. They respond as AddMember and Grant do.
 LIKE_ANOTHER = {"ClusterService/PromoteMember", "ClusterService/TransferLeadership",
-                "ClusterService/FinalizeMove", "ClusterService/RecoverQuorum"}
+                "ClusterService/FinalizeMove", "ClusterService/RecoverQuorum",
+                "ClusterService/UploadBackup", "ClusterService/Restore",
+                "ClusterService/FollowSuccessor"}
 NODE, QUEUE, SPACE = {"path": "/node"}, {"name": "/queue"}, {"path": "/space"}
 # The requests are made in this order. A function gets the id of another session.
 REQUESTS = {

@@ -27,6 +27,7 @@ std::vector<OperatorStep> OperatorSteps(Site::Setup setup) {
                                      {"give address 2 away", &Site::GiveAddressToOtherEnsemble},
                                      {"bootstrap", &Site::Bootstrap},
                                      {"restore", &Site::Restore},
+                                     {"restore offline", &Site::RestoreOffline},
                                      {"rolling update", &Site::RollingUpdate}};
   std::map<std::string, void (Site::*)(uint64_t)> of_one_host = {
       {"stop or start", &Site::StopOrStart},
@@ -61,6 +62,7 @@ class CarelessOperatorTest : public testing::TestWithParam<Site::Setup> {
     }
     const bool goes_on = !site.ended();
     if (goes_on) site.Heal();
+    if (site.failure().empty()) site.CheckRestore();
     EXPECT_EQ(site.failure(), "") << "after: " << names;
     ++outcomes_[site.excuse().empty() ? "checked to the end" : "ended because " + site.excuse()];
     if (!goes_on || more == 0 || !site.failure().empty()) return;

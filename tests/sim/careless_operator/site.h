@@ -7,6 +7,7 @@
 //   4. Once the faults have ended, a majority with its data is enough to bring all servers back, if
 //      need be by the advice that they give.
 //   5. An upgrade that a member holds can be rolled back until a command makes it final.
+//   6. After any steps, the last backup can be restored as the manual says.
 //
 // Some situations cannot be told from harmless ones by any server. The run ends when it gets into
 // one of them, and excuse() names it.
@@ -27,6 +28,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "model/lineage.h"
 #include "model/machine_version.h"
 #include "sim/network.h"
 #include "sim/sim_server.h"
@@ -64,6 +66,7 @@ class Site {
     Write();
     schedule_.RunFor(std::chrono::seconds(1));
     for (auto& [id, host] : hosts_) host.old_copy = host.volume->TakeImage();
+    backup_ = hosts_.at(1).old_copy;
     Settle();
   }
 
@@ -137,8 +140,41 @@ class Site {
       CheckVolumesSurviveSecondEnsemble();
     }
   }
-  // Restores the first backup as the manual says, and leaves the id in the flags as it is.
+  // Runs `pando restore` with the hosts that can be reached, if those are a majority.
   void Restore() {
+    std::vector<uint64_t> reached;
+    for (const auto& [id, host] : hosts_) {
+      const bool is_member = members_.Find(model::ServerId(id)) != nullptr;
+      if (is_member && Runs(id) && !host.cut_off) reached.push_back(id);
+    }
+    if (2 * reached.size() > members_.members.size()) RestoreOn(reached);
+  }
+  // Checks the sixth rule. The manual asks to start every server, on an empty directory if it does
+  // not start on its own.
+  void CheckRestore() {
+    EndFaults();
+    schedule_.RunFor(kSettleTime);
+    std::vector<uint64_t> all;
+    for (const model::Member& member : members_.members) all.push_back(member.id.value());
+    for (const uint64_t id : all) {
+      if (!Runs(id)) Wipe(id);
+    }
+    RestoreOn(all);
+    for (const uint64_t id : all) {
+      if (!failure_.empty()) return;
+      const SimServer& server = *hosts_.at(id).volume;
+      if (!IsReady(id) || ClusterOf(id) != cluster_) {
+        return Fail(absl::StrCat("server ", id, " was not restored: ",
+                                 Runs(id) ? server.gauges().not_serving : server.stop_reason()));
+      }
+      const machine::Machine& tree = server.replica().machine();
+      if (!tree.Has("/written-1") || tree.Has("/written-2"))
+        Fail("the restored tree is not the backup's");
+    }
+    if (failure_.empty() && !WriteAt(all.back())) Fail("the restored ensemble takes no write");
+  }
+  // Runs `pando snapshot restore` on each host, and leaves the id in the flags as it is.
+  void RestoreOffline() {
     setup_.grown = false;
     shrunk_ = false;
     cluster_ = {};
@@ -146,13 +182,12 @@ class Site {
     acknowledged_.resize(1);
     for (const auto& [id, host] : hosts_) Stop(id);
     const base::WallTime now{1'800'000'000'000 + schedule_.now().since_start.count() / 1'000'000};
-    const SimServer::Image backup = hosts_.at(1).old_copy;
     for (auto& [id, host] : hosts_) {
       host = {.flags = RightFlags(id),
               .volume = NewVolume(id),
               .old_copy = host.old_copy,
               .version = host.version};
-      host.volume->Restore(backup, now);
+      host.volume->Restore(backup_, now);
       Start(id);
     }
     ApplyPartitions();
@@ -218,7 +253,8 @@ class Site {
     if (ended() || !HasIntactMajority()) return;
     for (const model::Member& member : members_.members) {
       const uint64_t id = member.id.value();
-      // A directory from before a restore belongs to another ensemble, and is left to a person.
+      // A directory from before an offline restore belongs to another ensemble, and is left to a
+      // person.
       if (IsReady(id) || (ClusterOf(id) && ClusterOf(id) != cluster_)) continue;
       const SimServer& server = *hosts_.at(id).volume;
       Fail(absl::StrCat("server ", id, " has not come back: ",
@@ -344,6 +380,39 @@ class Site {
       Start(id);
     }
     ApplyPartitions();
+  }
+
+  // These are the requests of clients/cli/commands/restore.cc.
+  void RestoreOn(const std::vector<uint64_t>& ids) {
+    uint64_t first = ids.front();
+    io::Restore restore{.upload = 1, .additional_members = members_.members};
+    std::map<uint64_t, model::StorageId> with_data;
+    for (const uint64_t id : ids) {
+      const SimServer& server = *hosts_.at(id).volume;
+      const model::Revision last = server.replica().raft().last_index();
+      if (last) with_data[id] = server.storage();
+      restore.above = std::max(restore.above, last);
+      const bool is_newer =
+          ClusterOf(id) == ClusterOf(first)
+              ? last > hosts_.at(first).volume->replica().raft().last_index()
+              : ClusterOf(id) &&
+                    (!ClusterOf(first) || model::IsOrReplaces(ClusterOf(id), ClusterOf(first)));
+      if (is_newer) first = id;
+    }
+    restore.storage = hosts_.at(first).volume->storage();
+    hosts_.at(first).volume->Upload(backup_);
+    if (!Ask(first, {.body = restore})) return Fail("the restore was refused");
+    schedule_.RunFor(std::chrono::seconds(1));
+    cluster_ = ClusterOf(first);
+    acknowledged_.resize(1);
+    for (const auto& [id, storage] : with_data) {
+      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{storage, cluster_}});
+    }
+    schedule_.RunFor(std::chrono::seconds(1));
+    for (const uint64_t id : ids) {
+      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{{}, cluster_}});
+    }
+    schedule_.RunFor(2 * kSettleTime);
   }
 
   // Returns true if the request succeeds within a few seconds.
@@ -484,6 +553,7 @@ class Site {
 
   model::ClusterId cluster_;   // of the ensemble that is meant to serve
   model::Membership members_;  // as its last leader had them
+  SimServer::Image backup_;
   std::vector<std::string> acknowledged_;
   uint64_t writes_ = 0;
   bool shrunk_ = false;

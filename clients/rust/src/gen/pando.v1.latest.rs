@@ -161,6 +161,25 @@ pub struct BootstrapResponse {
     #[prost(message, repeated, tag = "2")]
     pub members: ::prost::alloc::vec::Vec<Member>,
 }
+/// Request to replace the ensemble by a backup.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RestoreRequest {
+    /// Identifies the caller.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<crate::v1::RequestHeader>,
+    /// ServerState.storage_id of the server that is meant.
+    #[prost(fixed64, tag = "2")]
+    pub storage_id: u64,
+    /// The backup, as named in UploadBackup.
+    #[prost(fixed64, tag = "3")]
+    pub upload_id: u64,
+    /// Members of the successor besides those that this server has. Their storage ids are ignored.
+    #[prost(message, repeated, tag = "4")]
+    pub additional_members: ::prost::alloc::vec::Vec<Member>,
+    /// The successor's revisions begin above this one.
+    #[prost(int64, tag = "5")]
+    pub above_revision: i64,
+}
 /// Generated client implementations.
 pub mod cluster_service_client {
     #![allow(
@@ -604,6 +623,93 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "FinalizeUpgrade"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Gives this server a part of a backup, for Restore. It keeps one backup, until it restarts.
+        /// Errors: INVALID_ARGUMENT (it lacks the earlier parts), NO_SPACE.
+        /// Ordering: send each part after the response to the one before.
+        /// Retries: safe for the last part that was sent.
+        pub async fn upload_backup(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::UploadBackupRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::UploadBackupResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/UploadBackup",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "UploadBackup"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
+        /// as its only voter, and the other members set their data aside and copy its state. If the backup
+        /// cannot be used, nothing changes, and ServerState.restore_error says why.
+        /// Errors: INVALID_ARGUMENT (the server has another storage id).
+        /// Ordering: the response comes before the restart.
+        /// Retries: safe; fails once it is done.
+        pub async fn restore(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RestoreRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::RestoreResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/Restore",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "Restore"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Makes this server set its data aside and wait for a successor to call it. This is for a server
+        /// that cannot tell by itself that the successor replaces its data.
+        /// Errors: INVALID_ARGUMENT (the server has another storage id, or another --cluster-id).
+        /// Ordering: the response comes before the restart.
+        /// Retries: safe; it changes nothing on a server of the successor.
+        pub async fn follow_successor(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::FollowSuccessorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::FollowSuccessorResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FollowSuccessor",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FollowSuccessor"));
             self.inner.unary(req, path, codec).await
         }
     }

@@ -42,7 +42,10 @@ const ADDED_FIELDS: &Fields = &[
 
 /// The new fields that `latest` lacks, too. A second version of their messages would change the
 /// type of a field that `latest` had in a release.
-const OMITTED_FIELDS: &Fields = &[("CheckOperation", &["expected_acl_version"])];
+const OMITTED_FIELDS: &Fields = &[
+    ("CheckOperation", &["expected_acl_version"]),
+    ("ServerState", &["phase", "known_servers", "start_id", "restore_error"]),
+];
 
 fn full_name(name: &str) -> String {
     format!(".pando.v1.{name}")

@@ -87,23 +87,25 @@ class PartTest : public testing::Test {
             .self = MemberOf(id)};
   }
 
+  void Pass(base::Duration time) { ctx_->now_ = ctx_->now_ + time; }
   // REQUIRES: server 1 is the only voter.
   void Lead() {
-    ctx_->raft.Tick(ctx_->now);
+    ctx_->raft.Tick(ctx_->now());
     Commit();
     ctx_->StartLeading();
     ASSERT_TRUE(ctx_->IsLeaderReady());
   }
   void Follow(uint64_t leader) {
-    ctx_->raft.Receive(ctx_->now, model::ServerId(leader), raft::Heartbeat{.term = model::Term(1)});
+    ctx_->raft.Receive(ctx_->now(), model::ServerId(leader),
+                       raft::Heartbeat{.term = model::Term(1)});
     ASSERT_TRUE(ctx_->Follows());
   }
   // Reports Raft's appends as durable, and applies what it then commits.
   void Commit() {
     raft::Raft& raft = ctx_->raft;
-    for (raft::Output output = raft.Take(ctx_->now); !output.empty();
-         output = raft.Take(ctx_->now)) {
-      if (output.append) raft.Persisted(ctx_->now, output.append->id);
+    for (raft::Output output = raft.Take(ctx_->now()); !output.empty();
+         output = raft.Take(ctx_->now())) {
+      if (output.append) raft.Persisted(ctx_->now(), output.append->id);
       for (const raft::EntryRef& entry : output.committed) Apply(*entry);
     }
   }

@@ -8,19 +8,23 @@
 #include "acl/names.h"
 #include "acl/scheme.h"
 #include "api/identity.h"
+#include "pando/v1/cluster.pb.h"
 #include "pando/v1/common.pb.h"
 
 namespace pando::api {
 namespace {
 
-// Removes the secrets from the identities in `message`. For example, the member in a Grant may be a
-// digest identity, whose password hash must not get into the audit log. Repeated fields are not
-// searched.
+// Removes the bytes of a backup from `message`, and the secrets from its identities. For example,
+// the member in a Grant may be a digest identity, whose password hash must not get into the audit
+// log. Repeated fields are not searched.
 void RemoveSecrets(google::protobuf::Message* message) {
   if (message->GetDescriptor() == v1::Identity::descriptor()) {
     auto* const identity = static_cast<v1::Identity*>(message);
     identity->set_id(acl::WithoutSecret({identity->scheme(), identity->id()}).id);
     return;
+  }
+  if (message->GetDescriptor() == v1::UploadBackupRequest::descriptor()) {
+    static_cast<v1::UploadBackupRequest*>(message)->clear_chunk();
   }
   std::vector<const google::protobuf::FieldDescriptor*> fields;
   message->GetReflection()->ListFields(*message, &fields);

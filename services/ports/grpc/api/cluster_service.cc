@@ -1,6 +1,8 @@
+#include <string>
 #include <utility>
 
 #include "api/backup.h"
+#include "api/errors.h"
 #include "api/service.h"
 #include "api/translate_cluster.h"
 
@@ -58,6 +60,34 @@ model::Error RecoverQuorum(UnaryCall* call, const v1::RecoverQuorumRequest&,
   return call->Forward({.deadline = call->deadline(), .body = io::RecoverQuorum{}});
 }
 
+model::Error UploadBackup(UnaryCall* call, const v1::UploadBackupRequest& in,
+                          v1::UploadBackupResponse*) {
+  const auto& store = call->server()->options().store_upload;
+  if (in.upload_id() == 0 || in.offset() < 0)
+    return InvalidArgument("upload_id must be set, and offset must not be negative");
+  if (!store) return InvalidArgument("this server has no place for a backup");
+  const absl::Status stored = store(in.upload_id(), static_cast<uint64_t>(in.offset()), in.chunk());
+  // The core supplies the revision for the response's header.
+  if (stored.ok()) return call->Forward({.deadline = call->deadline(), .body = io::GetStatus{}});
+  return {.reason = absl::IsResourceExhausted(stored) ? model::Reason::kNoSpace
+                                                      : model::Reason::kInvalidArgument,
+          .detail = static_cast<std::string>(stored.message())};
+}
+
+model::Error Restore(UnaryCall* call, const v1::RestoreRequest& in, v1::RestoreResponse*) {
+  io::Restore restore;
+  PANDO_RETURN_IF_INVALID(FromProto(in, &restore));
+  return call->Forward({.deadline = call->deadline(), .body = std::move(restore)});
+}
+
+model::Error FollowSuccessor(UnaryCall* call, const v1::FollowSuccessorRequest& in,
+                             v1::FollowSuccessorResponse*) {
+  if (in.successor_id() == 0) return InvalidArgument("successor_id must be set");
+  const io::FollowSuccessor follow{model::StorageId(in.storage_id()),
+                                   model::ClusterId(in.successor_id())};
+  return call->Forward({.deadline = call->deadline(), .body = follow});
+}
+
 }  // namespace
 
 void AddClusterService(ServerState* server) {
@@ -77,6 +107,9 @@ void AddClusterService(ServerState* server) {
   AddUnary(server, MethodOf("ClusterService/Bootstrap"), Bootstrap);
   AddUnary(server, MethodOf("ClusterService/RecoverQuorum"), RecoverQuorum);
   AddUnary(server, MethodOf("ClusterService/FinalizeUpgrade"), FinalizeUpgrade);
+  AddUnary(server, MethodOf("ClusterService/UploadBackup"), UploadBackup);
+  AddUnary(server, MethodOf("ClusterService/Restore"), Restore);
+  AddUnary(server, MethodOf("ClusterService/FollowSuccessor"), FollowSuccessor);
 }
 
 }  // namespace pando::api

@@ -90,6 +90,9 @@ inline constexpr Method kMethods[] = {
     {"ClusterService/Bootstrap", Access::kAdmin},
     {"ClusterService/RecoverQuorum", Access::kAdmin},
     {"ClusterService/FinalizeUpgrade", Access::kAdmin},
+    {"ClusterService/UploadBackup", Access::kAdmin},
+    {"ClusterService/Restore", Access::kAdmin},
+    {"ClusterService/FollowSuccessor", Access::kAdmin},
 };
 
 void RpcHasNoLineInMethods();  // undefined, and not constexpr, so that reaching it fails to compile

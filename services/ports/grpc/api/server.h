@@ -66,6 +66,8 @@ struct Options {
   std::function<void(model::WatchFilter, std::function<void(model::InspectedWatches)> done)>
       inspect_zookeeper_watches;
   std::function<void(std::function<void(model::SessionActivity)> done)> inspect_zookeeper_activity;
+  // Writes a part of a backup to the page cache, as UploadBackup describes. May be null.
+  std::function<absl::Status(uint64_t upload, uint64_t offset, std::string_view)> store_upload;
   frontend::LimitListener on_limit = frontend::IgnoreLimit;
   // Called for calls that are denied or administrative. May be null.
   std::function<void(const AuditEntry&)> on_audit;

@@ -44,13 +44,13 @@ void WriteAddresses(const Of& in, v1::ServerAddresses* out) {
   out->set_zookeeper(in.zookeeper_address);
 }
 
-template <class Response>
-void WriteMembers(const model::Reply& in, Response* out) {
+void WriteMembers(const model::Membership& in,
+                  google::protobuf::RepeatedPtrField<v1::Member>* out) {
   using Role = model::Member::Role;
   static_assert(static_cast<int>(Role::kVoter) == v1::MEMBER_ROLE_VOTER);
   static_assert(static_cast<int>(Role::kLearner) == v1::MEMBER_ROLE_LEARNER);
-  for (const model::Member& member : ResultOf<model::Membership>(in).members) {
-    v1::Member* row = out->add_members();
+  for (const model::Member& member : in.members) {
+    v1::Member* row = out->Add();
     row->set_id(Number(member.id));
     row->set_storage_id(member.storage.value());
     row->set_role(static_cast<v1::MemberRole>(member.role));
@@ -63,15 +63,24 @@ void WriteMembers(const model::Reply& in, Response* out) {
   }
 }
 
+template <class Response>
+void WriteMembers(const model::Reply& in, Response* out) {
+  WriteMembers(ResultOf<model::Membership>(in), out->mutable_members());
+}
+
 void WriteServerState(const model::EnsembleStatus::Server& in, v1::ServerState* out) {
   out->set_id(Number(in.id));
   out->set_storage_id(in.storage.value());
   out->set_not_serving(in.not_serving);
-  out->set_lost_data(in.lost_data);
+  out->set_phase(PhaseName(in.phase));
+  out->set_lost_data(HasLostData(in.phase));
   out->set_needs_bootstrap(in.needs_bootstrap);
   out->set_configured_cluster_id(in.configured_cluster.value());
   out->set_last_log_term(Number(in.last_log_term));
   out->set_last_log_revision(Number(in.last_log_revision));
+  WriteMembers(in.known_servers, out->mutable_known_servers());
+  out->set_start_id(in.start.value());
+  out->set_restore_error(in.restore_error);
 }
 
 }  // namespace
@@ -98,6 +107,30 @@ model::Error FromProto(const v1::AddMemberRequest& in, io::AdminOperation* out) 
   member.http_address = addresses.http();
   member.zookeeper_address = addresses.zookeeper();
   *out = io::AddMember{std::move(member)};
+  return {};
+}
+
+model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out) {
+  const auto above = static_cast<uint64_t>(in.above_revision());
+  if (in.upload_id() == 0) return InvalidArgument("upload_id must be set");
+  if (above > model::kRestoreRevisionMax)
+    return InvalidArgument("above_revision must be from 0 to 2^62");
+  if (static_cast<size_t>(in.additional_members_size()) > model::kMembersMax) {
+    return InvalidArgument(
+        absl::StrCat("an ensemble has at most ", model::kMembersMax, " members"));
+  }
+  *out = {.storage = model::StorageId(in.storage_id()),
+          .upload = in.upload_id(),
+          .above = model::Revision(above)};
+  for (const v1::Member& member : in.additional_members()) {
+    v1::AddMemberRequest add;
+    add.set_id(member.id());
+    *add.mutable_addresses() = member.addresses();
+    add.set_becomes_voter(member.role() == v1::MEMBER_ROLE_VOTER || member.becomes_voter());
+    io::AdminOperation parsed;
+    PANDO_RETURN_IF_INVALID(FromProto(add, &parsed));
+    out->additional_members.push_back(std::get<io::AddMember>(parsed).member);
+  }
   return {};
 }
 

@@ -11,6 +11,7 @@ namespace pando::api {
 
 // Converts operations for the leader. Rejects impossible ids and malformed addresses; the leader
 // checks what depends on the membership.
+[[nodiscard]] model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out);
 [[nodiscard]] model::Error FromProto(const v1::AddMemberRequest& in, io::AdminOperation* out);
 [[nodiscard]] model::Error FromProto(const v1::PromoteMemberRequest& in, io::AdminOperation* out);
 [[nodiscard]] model::Error FromProto(const v1::RemoveMemberRequest& in, io::AdminOperation* out);

@@ -21,7 +21,7 @@ void CollectStatus(const Status& status, Exposition* out) {
       .AddHealth(server.health);
   gauge("pando_server_rejoining",
         "1 while this server waits to become a member with its data directory, or for its vote",
-        server.rejoining);
+        server.phase != model::Phase::kMember);
   gauge("pando_wal_wait_seconds",
         "How long the oldest write to the log that is not synced yet has waited",
         static_cast<double>(server.disk_wait_ms) / 1000);

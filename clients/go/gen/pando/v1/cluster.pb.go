@@ -494,8 +494,17 @@ type ServerState struct {
 	LastLogTerm int64 `protobuf:"varint,7,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
 	// Revision of the last entry in its log, which need not be committed.
 	LastLogRevision int64 `protobuf:"varint,8,opt,name=last_log_revision,json=lastLogRevision,proto3" json:"last_log_revision,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// One of empty, restored, disowned, joining, repairing and member. Not set before version 0.5.0.
+	Phase string `protobuf:"bytes,9,opt,name=phase,proto3" json:"phase,omitempty"`
+	// Itself and, while it belongs to no ensemble, the servers that are connected to it or are in its
+	// --initial-cluster. Each has the role that it would have as a member.
+	KnownServers []*Member `protobuf:"bytes,10,rep,name=known_servers,json=knownServers,proto3" json:"known_servers,omitempty"`
+	// Differs after each restart.
+	StartId uint64 `protobuf:"fixed64,11,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
+	// Why the Restore or RecoverQuorum has failed for which it has last restarted.
+	RestoreError  string `protobuf:"bytes,12,opt,name=restore_error,json=restoreError,proto3" json:"restore_error,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ServerState) Reset() {
@@ -582,6 +591,34 @@ func (x *ServerState) GetLastLogRevision() int64 {
 		return x.LastLogRevision
 	}
 	return 0
+}
+
+func (x *ServerState) GetPhase() string {
+	if x != nil {
+		return x.Phase
+	}
+	return ""
+}
+
+func (x *ServerState) GetKnownServers() []*Member {
+	if x != nil {
+		return x.KnownServers
+	}
+	return nil
+}
+
+func (x *ServerState) GetStartId() uint64 {
+	if x != nil {
+		return x.StartId
+	}
+	return 0
+}
+
+func (x *ServerState) GetRestoreError() string {
+	if x != nil {
+		return x.RestoreError
+	}
+	return ""
 }
 
 // What an ensemble that began with ZooKeeper's data remembers of that.
@@ -2101,6 +2138,364 @@ func (x *FinalizeUpgradeResponse) GetHeader() *ResponseHeader {
 	return nil
 }
 
+// Part of a backup.
+type UploadBackupRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// A random number other than 0, the same for all parts.
+	UploadId uint64 `protobuf:"fixed64,2,opt,name=upload_id,json=uploadId,proto3" json:"upload_id,omitempty"`
+	// Offset of `chunk` in the backup.
+	Offset int64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	// Bytes of the backup.
+	Chunk         []byte `protobuf:"bytes,4,opt,name=chunk,proto3" json:"chunk,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UploadBackupRequest) Reset() {
+	*x = UploadBackupRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UploadBackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UploadBackupRequest) ProtoMessage() {}
+
+func (x *UploadBackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UploadBackupRequest.ProtoReflect.Descriptor instead.
+func (*UploadBackupRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *UploadBackupRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *UploadBackupRequest) GetUploadId() uint64 {
+	if x != nil {
+		return x.UploadId
+	}
+	return 0
+}
+
+func (x *UploadBackupRequest) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *UploadBackupRequest) GetChunk() []byte {
+	if x != nil {
+		return x.Chunk
+	}
+	return nil
+}
+
+// Confirms that the server has the part.
+type UploadBackupResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// State of the server that answered.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UploadBackupResponse) Reset() {
+	*x = UploadBackupResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UploadBackupResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UploadBackupResponse) ProtoMessage() {}
+
+func (x *UploadBackupResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UploadBackupResponse.ProtoReflect.Descriptor instead.
+func (*UploadBackupResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *UploadBackupResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+// Request to replace the ensemble by a backup.
+type RestoreRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// ServerState.storage_id of the server that is meant.
+	StorageId uint64 `protobuf:"fixed64,2,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
+	// The backup, as named in UploadBackup.
+	UploadId uint64 `protobuf:"fixed64,3,opt,name=upload_id,json=uploadId,proto3" json:"upload_id,omitempty"`
+	// Members of the successor besides those that this server has. Their storage ids are ignored.
+	AdditionalMembers []*Member `protobuf:"bytes,4,rep,name=additional_members,json=additionalMembers,proto3" json:"additional_members,omitempty"`
+	// The successor's revisions begin above this one.
+	AboveRevision int64 `protobuf:"varint,5,opt,name=above_revision,json=aboveRevision,proto3" json:"above_revision,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreRequest) Reset() {
+	*x = RestoreRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreRequest) ProtoMessage() {}
+
+func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
+func (*RestoreRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *RestoreRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *RestoreRequest) GetStorageId() uint64 {
+	if x != nil {
+		return x.StorageId
+	}
+	return 0
+}
+
+func (x *RestoreRequest) GetUploadId() uint64 {
+	if x != nil {
+		return x.UploadId
+	}
+	return 0
+}
+
+func (x *RestoreRequest) GetAdditionalMembers() []*Member {
+	if x != nil {
+		return x.AdditionalMembers
+	}
+	return nil
+}
+
+func (x *RestoreRequest) GetAboveRevision() int64 {
+	if x != nil {
+		return x.AboveRevision
+	}
+	return 0
+}
+
+// Confirms that the server is about to restart.
+type RestoreResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its cluster_id is still the old one.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreResponse) Reset() {
+	*x = RestoreResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreResponse) ProtoMessage() {}
+
+func (x *RestoreResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreResponse.ProtoReflect.Descriptor instead.
+func (*RestoreResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *RestoreResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+// Request to set a server's data aside.
+type FollowSuccessorRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// ServerState.storage_id of the server that is meant. 0: nothing is set aside, but a server
+	// without data and without --cluster-id then trusts the successor.
+	StorageId uint64 `protobuf:"fixed64,2,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
+	// Cluster id of the successor.
+	SuccessorId   uint64 `protobuf:"fixed64,3,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowSuccessorRequest) Reset() {
+	*x = FollowSuccessorRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowSuccessorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowSuccessorRequest) ProtoMessage() {}
+
+func (x *FollowSuccessorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowSuccessorRequest.ProtoReflect.Descriptor instead.
+func (*FollowSuccessorRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *FollowSuccessorRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *FollowSuccessorRequest) GetStorageId() uint64 {
+	if x != nil {
+		return x.StorageId
+	}
+	return 0
+}
+
+func (x *FollowSuccessorRequest) GetSuccessorId() uint64 {
+	if x != nil {
+		return x.SuccessorId
+	}
+	return 0
+}
+
+// Confirms that the server belongs to the successor, or is about to restart.
+type FollowSuccessorResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// State of the server that answered.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FollowSuccessorResponse) Reset() {
+	*x = FollowSuccessorResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FollowSuccessorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FollowSuccessorResponse) ProtoMessage() {}
+
+func (x *FollowSuccessorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FollowSuccessorResponse.ProtoReflect.Descriptor instead.
+func (*FollowSuccessorResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *FollowSuccessorResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
 var File_pando_v1_cluster_proto protoreflect.FileDescriptor
 
 const file_pando_v1_cluster_proto_rawDesc = "" +
@@ -2127,7 +2522,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06health\x18\n" +
 	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\x12\x1b\n" +
 	"\tlost_data\x18\v \x01(\bR\blostData\x12&\n" +
-	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\xa7\x02\n" +
+	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\xb4\x03\n" +
 	"\vServerState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2138,7 +2533,12 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x0fneeds_bootstrap\x18\x05 \x01(\bR\x0eneedsBootstrap\x122\n" +
 	"\x15configured_cluster_id\x18\x06 \x01(\x06R\x13configuredClusterId\x12\"\n" +
 	"\rlast_log_term\x18\a \x01(\x03R\vlastLogTerm\x12*\n" +
-	"\x11last_log_revision\x18\b \x01(\x03R\x0flastLogRevision\"u\n" +
+	"\x11last_log_revision\x18\b \x01(\x03R\x0flastLogRevision\x12\x14\n" +
+	"\x05phase\x18\t \x01(\tR\x05phase\x125\n" +
+	"\rknown_servers\x18\n" +
+	" \x03(\v2\x10.pando.v1.MemberR\fknownServers\x12\x19\n" +
+	"\bstart_id\x18\v \x01(\x06R\astartId\x12#\n" +
+	"\rrestore_error\x18\f \x01(\tR\frestoreError\"u\n" +
 	"\rZooKeeperMove\x12\x1b\n" +
 	"\tlast_zxid\x18\x01 \x01(\x03R\blastZxid\x12\x1e\n" +
 	"\n" +
@@ -2230,6 +2630,29 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x16FinalizeUpgradeRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"K\n" +
 	"\x17FinalizeUpgradeResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x91\x01\n" +
+	"\x13UploadBackupRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1b\n" +
+	"\tupload_id\x18\x02 \x01(\x06R\buploadId\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x14\n" +
+	"\x05chunk\x18\x04 \x01(\fR\x05chunk\"H\n" +
+	"\x14UploadBackupResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xe5\x01\n" +
+	"\x0eRestoreRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
+	"\n" +
+	"storage_id\x18\x02 \x01(\x06R\tstorageId\x12\x1b\n" +
+	"\tupload_id\x18\x03 \x01(\x06R\buploadId\x12?\n" +
+	"\x12additional_members\x18\x04 \x03(\v2\x10.pando.v1.MemberR\x11additionalMembers\x12%\n" +
+	"\x0eabove_revision\x18\x05 \x01(\x03R\raboveRevision\"C\n" +
+	"\x0fRestoreResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8b\x01\n" +
+	"\x16FollowSuccessorRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
+	"\n" +
+	"storage_id\x18\x02 \x01(\x06R\tstorageId\x12!\n" +
+	"\fsuccessor_id\x18\x03 \x01(\x06R\vsuccessorId\"K\n" +
+	"\x17FollowSuccessorResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header*\x8f\x01\n" +
 	"\n" +
 	"ServerRole\x12\x1b\n" +
@@ -2250,7 +2673,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x19MEMBER_HEALTH_UNREACHABLE\x10\x03\x12\x19\n" +
 	"\x15MEMBER_HEALTH_LAGGING\x10\x04\x12\x1b\n" +
 	"\x17MEMBER_HEALTH_SLOW_DISK\x10\x05\x12\x1b\n" +
-	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xa2\a\n" +
+	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\x89\t\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.pando.v1.StatusRequest\x1a\x18.pando.v1.StatusResponse\x12J\n" +
 	"\vListMembers\x12\x1c.pando.v1.ListMembersRequest\x1a\x1d.pando.v1.ListMembersResponse\x12D\n" +
@@ -2263,7 +2686,10 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\fFinalizeMove\x12\x1d.pando.v1.FinalizeMoveRequest\x1a\x1e.pando.v1.FinalizeMoveResponse\x12D\n" +
 	"\tBootstrap\x12\x1a.pando.v1.BootstrapRequest\x1a\x1b.pando.v1.BootstrapResponse\x12P\n" +
 	"\rRecoverQuorum\x12\x1e.pando.v1.RecoverQuorumRequest\x1a\x1f.pando.v1.RecoverQuorumResponse\x12V\n" +
-	"\x0fFinalizeUpgrade\x12 .pando.v1.FinalizeUpgradeRequest\x1a!.pando.v1.FinalizeUpgradeResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
+	"\x0fFinalizeUpgrade\x12 .pando.v1.FinalizeUpgradeRequest\x1a!.pando.v1.FinalizeUpgradeResponse\x12M\n" +
+	"\fUploadBackup\x12\x1d.pando.v1.UploadBackupRequest\x1a\x1e.pando.v1.UploadBackupResponse\x12>\n" +
+	"\aRestore\x12\x18.pando.v1.RestoreRequest\x1a\x19.pando.v1.RestoreResponse\x12V\n" +
+	"\x0fFollowSuccessor\x12 .pando.v1.FollowSuccessorRequest\x1a!.pando.v1.FollowSuccessorResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
 
 var (
 	file_pando_v1_cluster_proto_rawDescOnce sync.Once
@@ -2278,7 +2704,7 @@ func file_pando_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 30)
+var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_pando_v1_cluster_proto_goTypes = []any{
 	(ServerRole)(0),                    // 0: pando.v1.ServerRole
 	(MemberRole)(0),                    // 1: pando.v1.MemberRole
@@ -2313,78 +2739,98 @@ var file_pando_v1_cluster_proto_goTypes = []any{
 	(*RecoverQuorumResponse)(nil),      // 30: pando.v1.RecoverQuorumResponse
 	(*FinalizeUpgradeRequest)(nil),     // 31: pando.v1.FinalizeUpgradeRequest
 	(*FinalizeUpgradeResponse)(nil),    // 32: pando.v1.FinalizeUpgradeResponse
-	(*RequestHeader)(nil),              // 33: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),             // 34: pando.v1.ResponseHeader
+	(*UploadBackupRequest)(nil),        // 33: pando.v1.UploadBackupRequest
+	(*UploadBackupResponse)(nil),       // 34: pando.v1.UploadBackupResponse
+	(*RestoreRequest)(nil),             // 35: pando.v1.RestoreRequest
+	(*RestoreResponse)(nil),            // 36: pando.v1.RestoreResponse
+	(*FollowSuccessorRequest)(nil),     // 37: pando.v1.FollowSuccessorRequest
+	(*FollowSuccessorResponse)(nil),    // 38: pando.v1.FollowSuccessorResponse
+	(*RequestHeader)(nil),              // 39: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),             // 40: pando.v1.ResponseHeader
 }
 var file_pando_v1_cluster_proto_depIdxs = []int32{
-	33, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
+	39, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
 	0,  // 1: pando.v1.MemberStatus.role:type_name -> pando.v1.ServerRole
 	3,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
 	2,  // 3: pando.v1.MemberStatus.health:type_name -> pando.v1.MemberHealth
-	34, // 4: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
-	5,  // 5: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
-	7,  // 6: pando.v1.StatusResponse.zookeeper_move:type_name -> pando.v1.ZooKeeperMove
-	8,  // 7: pando.v1.StatusResponse.high_sequences:type_name -> pando.v1.HighSequence
-	6,  // 8: pando.v1.StatusResponse.server:type_name -> pando.v1.ServerState
-	1,  // 9: pando.v1.Member.role:type_name -> pando.v1.MemberRole
-	3,  // 10: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
-	33, // 11: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 12: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
-	10, // 13: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
-	33, // 14: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
-	3,  // 15: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
-	34, // 16: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	10, // 17: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
-	33, // 18: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 19: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	10, // 20: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
-	33, // 21: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 22: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
-	10, // 23: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
-	33, // 24: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 25: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
-	33, // 26: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 27: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
-	33, // 28: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 29: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
-	33, // 30: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 31: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
-	33, // 32: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 33: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
-	10, // 34: pando.v1.BootstrapResponse.members:type_name -> pando.v1.Member
-	33, // 35: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 36: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
-	33, // 37: pando.v1.FinalizeUpgradeRequest.header:type_name -> pando.v1.RequestHeader
-	34, // 38: pando.v1.FinalizeUpgradeResponse.header:type_name -> pando.v1.ResponseHeader
-	4,  // 39: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
-	11, // 40: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
-	13, // 41: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
-	15, // 42: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
-	17, // 43: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
-	19, // 44: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
-	21, // 45: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
-	23, // 46: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
-	25, // 47: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
-	27, // 48: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
-	29, // 49: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
-	31, // 50: pando.v1.ClusterService.FinalizeUpgrade:input_type -> pando.v1.FinalizeUpgradeRequest
-	9,  // 51: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
-	12, // 52: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
-	14, // 53: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
-	16, // 54: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
-	18, // 55: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
-	20, // 56: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
-	22, // 57: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
-	24, // 58: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
-	26, // 59: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
-	28, // 60: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
-	30, // 61: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
-	32, // 62: pando.v1.ClusterService.FinalizeUpgrade:output_type -> pando.v1.FinalizeUpgradeResponse
-	51, // [51:63] is the sub-list for method output_type
-	39, // [39:51] is the sub-list for method input_type
-	39, // [39:39] is the sub-list for extension type_name
-	39, // [39:39] is the sub-list for extension extendee
-	0,  // [0:39] is the sub-list for field type_name
+	10, // 4: pando.v1.ServerState.known_servers:type_name -> pando.v1.Member
+	40, // 5: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
+	5,  // 6: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
+	7,  // 7: pando.v1.StatusResponse.zookeeper_move:type_name -> pando.v1.ZooKeeperMove
+	8,  // 8: pando.v1.StatusResponse.high_sequences:type_name -> pando.v1.HighSequence
+	6,  // 9: pando.v1.StatusResponse.server:type_name -> pando.v1.ServerState
+	1,  // 10: pando.v1.Member.role:type_name -> pando.v1.MemberRole
+	3,  // 11: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
+	39, // 12: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 13: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 14: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
+	39, // 15: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
+	3,  // 16: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
+	40, // 17: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 18: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
+	39, // 19: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 20: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 21: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
+	39, // 22: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 23: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 24: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
+	39, // 25: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 26: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 27: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 28: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 29: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 30: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 31: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 32: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 33: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 34: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
+	10, // 35: pando.v1.BootstrapResponse.members:type_name -> pando.v1.Member
+	39, // 36: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 37: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 38: pando.v1.FinalizeUpgradeRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 39: pando.v1.FinalizeUpgradeResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 40: pando.v1.UploadBackupRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 41: pando.v1.UploadBackupResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 42: pando.v1.RestoreRequest.header:type_name -> pando.v1.RequestHeader
+	10, // 43: pando.v1.RestoreRequest.additional_members:type_name -> pando.v1.Member
+	40, // 44: pando.v1.RestoreResponse.header:type_name -> pando.v1.ResponseHeader
+	39, // 45: pando.v1.FollowSuccessorRequest.header:type_name -> pando.v1.RequestHeader
+	40, // 46: pando.v1.FollowSuccessorResponse.header:type_name -> pando.v1.ResponseHeader
+	4,  // 47: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
+	11, // 48: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
+	13, // 49: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
+	15, // 50: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
+	17, // 51: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
+	19, // 52: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
+	21, // 53: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
+	23, // 54: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
+	25, // 55: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
+	27, // 56: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
+	29, // 57: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
+	31, // 58: pando.v1.ClusterService.FinalizeUpgrade:input_type -> pando.v1.FinalizeUpgradeRequest
+	33, // 59: pando.v1.ClusterService.UploadBackup:input_type -> pando.v1.UploadBackupRequest
+	35, // 60: pando.v1.ClusterService.Restore:input_type -> pando.v1.RestoreRequest
+	37, // 61: pando.v1.ClusterService.FollowSuccessor:input_type -> pando.v1.FollowSuccessorRequest
+	9,  // 62: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
+	12, // 63: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
+	14, // 64: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
+	16, // 65: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
+	18, // 66: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
+	20, // 67: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
+	22, // 68: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
+	24, // 69: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
+	26, // 70: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
+	28, // 71: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
+	30, // 72: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
+	32, // 73: pando.v1.ClusterService.FinalizeUpgrade:output_type -> pando.v1.FinalizeUpgradeResponse
+	34, // 74: pando.v1.ClusterService.UploadBackup:output_type -> pando.v1.UploadBackupResponse
+	36, // 75: pando.v1.ClusterService.Restore:output_type -> pando.v1.RestoreResponse
+	38, // 76: pando.v1.ClusterService.FollowSuccessor:output_type -> pando.v1.FollowSuccessorResponse
+	62, // [62:77] is the sub-list for method output_type
+	47, // [47:62] is the sub-list for method input_type
+	47, // [47:47] is the sub-list for extension type_name
+	47, // [47:47] is the sub-list for extension extendee
+	0,  // [0:47] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_cluster_proto_init() }
@@ -2399,7 +2845,7 @@ func file_pando_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_cluster_proto_rawDesc), len(file_pando_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   30,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

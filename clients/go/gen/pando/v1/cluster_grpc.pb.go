@@ -36,6 +36,9 @@ const (
 	ClusterService_Bootstrap_FullMethodName          = "/pando.v1.ClusterService/Bootstrap"
 	ClusterService_RecoverQuorum_FullMethodName      = "/pando.v1.ClusterService/RecoverQuorum"
 	ClusterService_FinalizeUpgrade_FullMethodName    = "/pando.v1.ClusterService/FinalizeUpgrade"
+	ClusterService_UploadBackup_FullMethodName       = "/pando.v1.ClusterService/UploadBackup"
+	ClusterService_Restore_FullMethodName            = "/pando.v1.ClusterService/Restore"
+	ClusterService_FollowSuccessor_FullMethodName    = "/pando.v1.ClusterService/FollowSuccessor"
 )
 
 // ClusterServiceClient is the client API for ClusterService service.
@@ -123,6 +126,24 @@ type ClusterServiceClient interface {
 	// Ordering: linearizable.
 	// Retries: always safe.
 	FinalizeUpgrade(ctx context.Context, in *FinalizeUpgradeRequest, opts ...grpc.CallOption) (*FinalizeUpgradeResponse, error)
+	// Gives this server a part of a backup, for Restore. It keeps one backup, until it restarts.
+	// Errors: INVALID_ARGUMENT (it lacks the earlier parts), NO_SPACE.
+	// Ordering: send each part after the response to the one before.
+	// Retries: safe for the last part that was sent.
+	UploadBackup(ctx context.Context, in *UploadBackupRequest, opts ...grpc.CallOption) (*UploadBackupResponse, error)
+	// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
+	// as its only voter, and the other members set their data aside and copy its state. If the backup
+	// cannot be used, nothing changes, and ServerState.restore_error says why.
+	// Errors: INVALID_ARGUMENT (the server has another storage id).
+	// Ordering: the response comes before the restart.
+	// Retries: safe; fails once it is done.
+	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
+	// Makes this server set its data aside and wait for a successor to call it. This is for a server
+	// that cannot tell by itself that the successor replaces its data.
+	// Errors: INVALID_ARGUMENT (the server has another storage id, or another --cluster-id).
+	// Ordering: the response comes before the restart.
+	// Retries: safe; it changes nothing on a server of the successor.
+	FollowSuccessor(ctx context.Context, in *FollowSuccessorRequest, opts ...grpc.CallOption) (*FollowSuccessorResponse, error)
 }
 
 type clusterServiceClient struct {
@@ -262,6 +283,36 @@ func (c *clusterServiceClient) FinalizeUpgrade(ctx context.Context, in *Finalize
 	return out, nil
 }
 
+func (c *clusterServiceClient) UploadBackup(ctx context.Context, in *UploadBackupRequest, opts ...grpc.CallOption) (*UploadBackupResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UploadBackupResponse)
+	err := c.cc.Invoke(ctx, ClusterService_UploadBackup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *clusterServiceClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreResponse)
+	err := c.cc.Invoke(ctx, ClusterService_Restore_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *clusterServiceClient) FollowSuccessor(ctx context.Context, in *FollowSuccessorRequest, opts ...grpc.CallOption) (*FollowSuccessorResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FollowSuccessorResponse)
+	err := c.cc.Invoke(ctx, ClusterService_FollowSuccessor_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServiceServer is the server API for ClusterService service.
 // All implementations must embed UnimplementedClusterServiceServer
 // for forward compatibility.
@@ -347,6 +398,24 @@ type ClusterServiceServer interface {
 	// Ordering: linearizable.
 	// Retries: always safe.
 	FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error)
+	// Gives this server a part of a backup, for Restore. It keeps one backup, until it restarts.
+	// Errors: INVALID_ARGUMENT (it lacks the earlier parts), NO_SPACE.
+	// Ordering: send each part after the response to the one before.
+	// Retries: safe for the last part that was sent.
+	UploadBackup(context.Context, *UploadBackupRequest) (*UploadBackupResponse, error)
+	// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
+	// as its only voter, and the other members set their data aside and copy its state. If the backup
+	// cannot be used, nothing changes, and ServerState.restore_error says why.
+	// Errors: INVALID_ARGUMENT (the server has another storage id).
+	// Ordering: the response comes before the restart.
+	// Retries: safe; fails once it is done.
+	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
+	// Makes this server set its data aside and wait for a successor to call it. This is for a server
+	// that cannot tell by itself that the successor replaces its data.
+	// Errors: INVALID_ARGUMENT (the server has another storage id, or another --cluster-id).
+	// Ordering: the response comes before the restart.
+	// Retries: safe; it changes nothing on a server of the successor.
+	FollowSuccessor(context.Context, *FollowSuccessorRequest) (*FollowSuccessorResponse, error)
 	mustEmbedUnimplementedClusterServiceServer()
 }
 
@@ -392,6 +461,15 @@ func (UnimplementedClusterServiceServer) RecoverQuorum(context.Context, *Recover
 }
 func (UnimplementedClusterServiceServer) FinalizeUpgrade(context.Context, *FinalizeUpgradeRequest) (*FinalizeUpgradeResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method FinalizeUpgrade not implemented")
+}
+func (UnimplementedClusterServiceServer) UploadBackup(context.Context, *UploadBackupRequest) (*UploadBackupResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UploadBackup not implemented")
+}
+func (UnimplementedClusterServiceServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Restore not implemented")
+}
+func (UnimplementedClusterServiceServer) FollowSuccessor(context.Context, *FollowSuccessorRequest) (*FollowSuccessorResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FollowSuccessor not implemented")
 }
 func (UnimplementedClusterServiceServer) mustEmbedUnimplementedClusterServiceServer() {}
 func (UnimplementedClusterServiceServer) testEmbeddedByValue()                        {}
@@ -623,6 +701,60 @@ func _ClusterService_FinalizeUpgrade_Handler(srv interface{}, ctx context.Contex
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_UploadBackup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UploadBackupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).UploadBackup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_UploadBackup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).UploadBackup(ctx, req.(*UploadBackupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _ClusterService_Restore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).Restore(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_Restore_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).Restore(ctx, req.(*RestoreRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _ClusterService_FollowSuccessor_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FollowSuccessorRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).FollowSuccessor(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_FollowSuccessor_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).FollowSuccessor(ctx, req.(*FollowSuccessorRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // ClusterService_ServiceDesc is the grpc.ServiceDesc for ClusterService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -673,6 +805,18 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "FinalizeUpgrade",
 			Handler:    _ClusterService_FinalizeUpgrade_Handler,
+		},
+		{
+			MethodName: "UploadBackup",
+			Handler:    _ClusterService_UploadBackup_Handler,
+		},
+		{
+			MethodName: "Restore",
+			Handler:    _ClusterService_Restore_Handler,
+		},
+		{
+			MethodName: "FollowSuccessor",
+			Handler:    _ClusterService_FollowSuccessor_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -1,0 +1,144 @@
+#include "lifecycle/hello.h"
+
+#include "absl/strings/str_cat.h"
+#include "base/host_name.h"
+#include "lifecycle/formation.h"
+#include "model/lineage.h"
+
+namespace pando::lifecycle {
+namespace {
+
+using Kind = Verdict::Kind;
+
+template <class... Parts>
+Verdict Refused(io::Refusal refusal, const Parts&... parts) {
+  return {Kind::kRefused, refusal, absl::StrCat(parts...)};
+}
+
+bool HasMembersAddress(const Standing& self, const io::PeerHello& hello) {
+  const model::Member* member = self.members.Find(hello.id);
+  return member != nullptr && base::SameAddress(member->peer_address, hello.self.peer_address);
+}
+
+// A server that was restored from a backup has another history, and no cluster id until it is part
+// of an ensemble.
+bool MayHaveOurLog(const Standing& self, const io::PeerHello& hello) {
+  return hello.cluster || hello.origin == 0 || hello.origin == self.origin.of_restore();
+}
+
+// Successors are ordered by their terms (model::Succession::BaseTerm). Each is later than the first
+// ensemble of its line, unless an offline restore has begun that line again.
+bool IsOfLaterEnsemble(const Standing& self, const io::PeerHello& hello) {
+  if (model::IsSuccessor(self.origin.of_restore())) return hello.term > self.last_term;
+  return !hello.last || hello.last > self.last;
+}
+
+// The origin shows that an operator has ordered a successor, but perhaps on a copy of a data
+// directory, to rehearse. So the caller must also have taken the place of a member.
+Verdict JudgeSuccessor(const Standing& self, const Caller& caller) {
+  const io::PeerHello& hello = caller.hello;
+  const bool member_runs = caller.connected != nullptr && !caller.connected_is_silent &&
+                           self.IsMember(*caller.connected);
+  const bool is_proven =
+      HasMembersAddress(self, hello) && !member_runs && IsOfLaterEnsemble(self, hello);
+  return {.kind = is_proven ? Kind::kSuccessor : Kind::kRefused,
+          .detail = absl::StrCat("server ", hello.id.value(), " belongs to an ensemble that ",
+                                 is_proven ? "has" : "has not", " taken the place of cluster ",
+                                 model::ClusterIdText(self.cluster))};
+}
+
+Verdict JudgeEnsemble(const Standing& self, const Guesses& guesses, const Caller& caller) {
+  const io::PeerHello& hello = caller.hello;
+  if (self.cluster && hello.cluster == self.cluster) {
+    if (!IsFoundedAgain(self, hello.origin, self.IsMember(hello))) return {};
+    return {.kind = Kind::kFoundedAgain,
+            .detail = absl::StrCat("servers ", hello.id.value(), " and ", self.flags.id.value(),
+                                   " belong to two ensembles that were founded with the same id")};
+  }
+  if (self.cluster && (hello.cluster || hello.origin != self.origin.number) &&
+      model::IsSuccessorInLine(hello.origin, self.cluster, self.origin.of_restore())) {
+    return JudgeSuccessor(self, caller);
+  }
+  if (hello.cluster && (self.cluster || !guesses.Accepts(self, hello))) {
+    const model::ClusterId known = self.cluster ? self.cluster : self.flags.cluster;
+    return {.kind = Kind::kOtherEnsemble,
+            .detail = absl::StrCat(
+                "server ", hello.id.value(), " belongs to cluster ",
+                model::ClusterIdText(hello.cluster),
+                known ? ", and this is cluster " + model::ClusterIdText(known)
+                      : ", for which no server of this one's --initial-cluster or --join vouches")};
+  }
+  // Until a restored ensemble has a cluster id, its servers recognise each other by their backup.
+  if (self.origin.is_restored && !self.cluster && hello.origin != self.origin.number) {
+    return Refused(io::Refusal::kWrongCluster, "server ", hello.id.value(),
+                   " was not restored from the same backup as this server: "
+                   "restore the same one to all servers of a new ensemble, with one release");
+  }
+  return {};
+}
+
+}  // namespace
+
+// Only a leader refuses a server because of the membership, since a follower's may be outdated. But
+// no server lets another one replace a connected member, whose messages would then be ignored.
+Verdict JudgeHello(const Standing& self, const Guesses& guesses, const Caller& caller) {
+  if (Verdict verdict = JudgeEnsemble(self, guesses, caller); verdict.kind != Kind::kAccepted) {
+    return verdict;
+  }
+  const io::PeerHello& hello = caller.hello;
+  const uint64_t id = hello.id.value();
+  const model::Member* member = self.members.Find(hello.id);
+  if (self.leads && member == nullptr && !AsksToJoin(self, caller)) {
+    return Refused(io::Refusal::kNotAMember, "server ", id, " is not a member of the ensemble ",
+                   ListText(self.members));
+  }
+  // A removed server need not support the version. The leader has refused such a server above.
+  if ((member != nullptr || hello.joins) && hello.self.version_max < self.version) {
+    return Refused(io::Refusal::kTooOld, "the ensemble runs version ", self.version,
+                   " of the state machine, and server ", id, " supports up to ",
+                   hello.self.version_max);
+  }
+  if (self.leads && member != nullptr && member->storage && member->storage != hello.storage) {
+    if (const std::string obstacle = WhyNoReplacement(self, caller); !obstacle.empty()) {
+      return Refused(io::Refusal::kWrongStorage, "the data of server ", id, " is gone, and ",
+                     obstacle, ": remove it and add it again");
+    }
+  }
+  const io::PeerHello* here = caller.connected;
+  if (here != nullptr && here->storage != hello.storage && self.IsMember(*here)) {
+    // The channel of a machine that has lost power stays open for a while. So a member whose
+    // channel has gone silent does not keep out a server that repairs it from the same address.
+    const bool outlived = hello.repairs && caller.connected_is_silent &&
+                          base::SameAddress(here->self.peer_address, hello.self.peer_address);
+    if (!outlived) {
+      return Refused(io::Refusal::kWrongStorage, "a member with the id ", id, " is connected from ",
+                     here->self.peer_address, ": check --id and --data-dir");
+    }
+  }
+  if (self.IsMember(hello) && hello.start < caller.newest_start) {
+    return Refused(io::Refusal::kLogLost, "a process on a copy of the data directory of server ",
+                   id, " has taken its place: keep only one of them");
+  }
+  return {};
+}
+
+// Different origins alone are no proof, because a client can import another ctime for the root. But
+// two foundings also have no data directory in common, and both need the id in the configuration.
+bool IsFoundedAgain(const Standing& self, uint64_t origin, bool shares_member) {
+  return self.flags.cluster && !shares_member && origin != 0 && self.origin.number != 0 &&
+         origin != self.origin.number;
+}
+
+bool AsksToJoin(const Standing& self, const Caller& caller) {
+  return caller.hello.joins || (caller.is_invited && MayHaveOurLog(self, caller.hello));
+}
+
+std::string WhyNoReplacement(const Standing& self, const Caller& caller) {
+  if (!caller.hello.repairs || !self.flags.self_repair) return "--self-repair is not on";
+  if (!caller.no_repair_until.empty()) return "it cannot repair itself " + caller.no_repair_until;
+  if (!MayHaveOurLog(self, caller.hello)) return "the caller was restored from a backup";
+  if (!HasMembersAddress(self, caller.hello)) return "the caller does not have its peer address";
+  return {};
+}
+
+}  // namespace pando::lifecycle

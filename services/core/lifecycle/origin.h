@@ -1,0 +1,24 @@
+// The origin tells apart two ensembles with the same cluster id. There are two if `pando bootstrap`
+// is run again while no server has its volume. Their logs have the same terms and indexes, so Raft
+// would mix them without noticing.
+#ifndef PANDO_LIFECYCLE_ORIGIN_H_
+#define PANDO_LIFECYCLE_ORIGIN_H_
+
+#include <cstdint>
+
+namespace pando::lifecycle {
+
+struct Origin {
+  // Returns the origin in the form that model/lineage.h takes, which is 0 unless it is a restore.
+  uint64_t of_restore() const { return is_restored ? number : 0; }
+
+  // This identifies the restore, or else it is the root's ctime. That is the time of the founding,
+  // unless a client has imported another one. It is 0 for an empty state. Servers before 0.4.0 name
+  // an origin only after a restore.
+  uint64_t number = 0;
+  bool is_restored = false;
+};
+
+}  // namespace pando::lifecycle
+
+#endif  // PANDO_LIFECYCLE_ORIGIN_H_

@@ -1,0 +1,369 @@
+#include "replica/requests/requests.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <variant>
+
+#include "absl/strings/str_cat.h"
+#include "admission/checks.h"
+#include "codec/command.h"
+#include "model/limits.h"
+#include "model/machine_version.h"
+#include "replica/members/upgrade_hold.h"
+
+namespace pando::replica {
+namespace {
+
+using admission::Waiter;
+using model::Error;
+using model::Reason;
+
+// Waiting requests go ahead in groups, because a turn for each would cost more than they do.
+constexpr base::Duration kWaitStep = std::chrono::milliseconds(1);
+
+}  // namespace
+
+void Requests::OnRequests(io::RequestBatch batch, bool must_wait) {
+  (void)TakeReleased();  // released requests come first
+  const Arrival arrival{batch.bytes, batch.waits_when_overloaded && batch.lane};
+  const bool has_tenants = !ctx_.state.namespaces().empty();
+  if (has_tenants) UpdateLimiter();
+  for (io::Request& request : batch.requests) {
+    Responder responder =
+        ctx_.lanes.Expect(batch.sink, request.tag, batch.lane, batch.requests.size());
+    const bool busy = backlog().requests > 0 || must_wait || !ctx_.MayWork() ||
+                      (has_waiters() && queue_.Holds(batch.lane));
+    if (busy ? BypassesQueues(request, responder) : !has_tenants) {
+      OnRequest(std::move(request), std::move(responder), arrival);
+      continue;
+    }
+    std::optional<admission::Demand> demand;
+    if (has_tenants && !RefusesWrites())
+      demand = admission::DemandOf(ctx_.state.namespaces(), request);
+    if (demand) responder.tenant = demand->tenant;
+    // Only its first request shows to which tenant a connection belongs.
+    if (std::exchange(batch.from_new_connection, false) && demand && demand->cost > 0) {
+      ctx_.limiter.AddCost(demand->tenant, admission::kConnectionCost);
+    }
+    PassOrQueue({std::move(request), std::move(responder), arrival, std::move(demand),
+                 batch.bytes / batch.requests.size()},
+                busy);
+  }
+}
+
+// --- Waiting ----------------------------------------------------------------------------------
+
+void Requests::PassOrQueue(Waiter&& waiter, bool busy) {
+  const bool limited = waiter.demand && queue_.MustWait(*waiter.demand, ctx_.now());
+  if (!limited && !busy) {
+    if (waiter.demand) ctx_.limiter.Take(*waiter.demand);
+    return Pass(std::move(waiter));
+  }
+  // A port that asks for backpressure limits what it has in flight itself.
+  if (!waiter.arrival.waits_when_overloaded && !queue_.FitsMemoryLimit(waiter)) {
+    return ctx_.Refuse(
+        waiter.responder,
+        {.reason = Reason::kOverloaded,
+         .detail = "too many requests wait for the rate of their namespace, or for its "
+                   "share of this server: send fewer at once"});
+  }
+  // An error of the session is found again when the request is taken in.
+  (void)sessions_.Renew(waiter.request);
+  if (limited) ctx_.limiter.CountThrottled(waiter.demand->tenant);
+  queue_.Add(std::move(waiter));
+}
+
+void Requests::UpdateLimiter() {
+  ctx_.limiter.Advance(ctx_.now());
+  ctx_.limiter.ForgetApplied(pending_.first_number());
+}
+
+void Requests::Pass(Waiter&& waiter) {
+  const model::SourceNumber number = pending_.end_number();
+  const size_t bytes_before = pending_.bytes();
+  OnRequest(std::move(waiter.request), std::move(waiter.responder), waiter.arrival);
+  if (waiter.demand && pending_.end_number() != number) {
+    ctx_.limiter.OnNumbered(waiter.demand->tenant, number, pending_.bytes() - bytes_before);
+  }
+}
+
+void Requests::ProcessWaiters(bool must_wait) {
+  UpdateLimiter();
+  while (const std::optional<Waiter> expired = queue_.TakeExpired(ctx_.now())) {
+    ctx_.Refuse(expired->responder,
+                {.reason = Reason::kTimeout,
+                 .detail = "the request had to wait until its deadline for the rate of its "
+                           "namespace, or for its share of this server"});
+  }
+  if (must_wait && !ctx_.RefusesAll()) return;
+  (void)TakeReleased();
+  queue_.FollowRates();
+  while (ctx_.MayWork() || ctx_.RefusesAll()) {
+    std::optional<Waiter> next = RefusesWrites() ? queue_.TakeAny() : queue_.TakeReady(ctx_.now());
+    if (!next) break;
+    Pass(*std::move(next));
+  }
+}
+
+// A client could else leave any number of requests behind. They are the last of their lane, and
+// nobody has been told that they took effect.
+void Requests::OnLaneClosed(model::LaneId lane) {
+  for (const Waiter& waiter : queue_.TakeLane(lane)) {
+    ctx_.Refuse(waiter.responder,
+                {.reason = Reason::kTimeout,
+                 .detail = "the connection was closed while the request waited for its namespace"});
+  }
+  ctx_.lanes.Close(lane);
+}
+
+base::Instant Requests::NextDeadline() const {
+  if (ctx_.state.on_worker()) return queue_.next_deadline();
+  const base::Instant ready = queue_.next_ready();
+  if (ready <= ctx_.now() || RefusesWrites() || !queue_.follows_rates()) return ctx_.now();
+  return std::min(queue_.next_deadline(), std::max(ready, ctx_.now() + kWaitStep));
+}
+
+// --- Checks -----------------------------------------------------------------------------------
+
+void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arrival) {
+  // A server that does not serve still renews the session, so that its client has time to move.
+  Error error = sessions_.RenewAndCount(request);
+  if (ctx_.shutting_down() || ctx_.serving->cut_off()) {
+    if (Error refusal = CheckServing(request); !refusal.ok()) error = std::move(refusal);
+  }
+  if (!error.ok()) return ctx_.Refuse(responder, std::move(error));
+  if (auto* command = std::get_if<model::Command>(&request.body)) {
+    arrival.by_administrator = request.by_administrator;
+    if (request.short_versions) admission::WidenVersions(&command->body, ctx_.state.machine());
+    if (ctx_.lanes.HoldsBack(responder.lane)) {
+      ctx_.lanes.Hold({std::move(*command), request.deadline, std::move(responder), arrival});
+      return;
+    }
+    OnCommand(std::move(*command), request.deadline, std::move(responder), arrival);
+  } else if (auto* administer = std::get_if<io::Administer>(&request.body)) {
+    administration_.members.Add(std::move(*administer), request.deadline, std::move(responder));
+  } else if (std::holds_alternative<io::Bootstrap>(request.body)) {
+    administration_.bootstrap.Add(request.deadline, std::move(responder));
+  } else if (std::holds_alternative<io::RecoverQuorum>(request.body)) {
+    administration_.successions.RecoverQuorum(responder);
+  } else if (const auto* restore = std::get_if<io::Restore>(&request.body)) {
+    administration_.successions.Restore(*restore, responder);
+  } else if (const auto* follow = std::get_if<io::FollowSuccessor>(&request.body)) {
+    administration_.successions.Follow(*follow, responder);
+  } else {
+    reads_.OnRead(std::move(request), std::move(responder));
+  }
+}
+
+// What a server that has stopped serving still answers: operators may look at it, change the
+// members and save its state. Without a majority no newer state is known, so local reads go on.
+Error Requests::CheckServing(const io::Request& request) const {
+  if (ctx_.shutting_down()) return ctx_.NotServing();
+  if (AsksForStatus(request)) return {};
+  const bool needs_leader = std::holds_alternative<model::Command>(request.body) ||
+                            std::holds_alternative<io::KeepAlive>(request.body) ||
+                            request.consistency == io::Consistency::kLinearizable;
+  return ctx_.RefusesAll() || needs_leader || (ReadsNodes(request) && ctx_.serving->outdated())
+             ? ctx_.NotServing()
+             : Error();
+}
+
+// --- Commands ---------------------------------------------------------------------------------
+
+Error Requests::CheckOverload() const {
+  if (ctx_.raft.leader_overloaded() || storage_.Stalled()) {
+    return {.reason = Reason::kOverloaded,
+            .detail = "the ensemble gets writes faster than it can store them: try again later"};
+  }
+  // Without a leader they stay, even after their callers have got an error.
+  if (pending_.bytes() > 2 * storage_.entry_bytes_max()) {
+    return {.reason = Reason::kOverloaded,
+            .detail = "too many writes wait to be committed: try again later"};
+  }
+  return {};
+}
+
+inline Error Requests::CheckDisk(const model::CommandBody& body) const {
+  if ((ctx_.raft.leader_no_space() || storage_.no_space()) &&
+      !(storage_.MayUseReserve() && admission::IsAcceptedOnFullDisk(body))) {
+    return {.reason = Reason::kNoSpace,
+            .detail = "the disk is full: writes resume once there is room"};
+  }
+  return {};
+}
+
+// Refuses what exceeds this server's own limits, before the command gets a number. This includes
+// commands that could be committed but not be accepted or applied here, and so would get no reply.
+[[gnu::flatten]] Error Requests::CheckCommand(model::Command* checked, Arrival arrival,
+                                              admission::Admitted* admitted) {
+  const model::Command& command = *checked;
+  if (Error error = CheckDisk(command.body); !error.ok()) return error;
+  if (Error error = CheckOverload(); !error.ok()) return error;
+  if (tree_budget_.bytes_max != storage_.tree_bytes_max() || !ctx_.serving->readable()) {
+    tree_budget_ = {.bytes_max = storage_.tree_bytes_max(),
+                    .initial_bytes = ctx_.state.machine().counts().tree_bytes};
+  }
+  tree_budget_.reserved_bytes = pending_.growth();
+  // An administrator needs a session in order to make room.
+  if (Error error = admission::Admit(
+          command, ctx_.options.value_bytes_max, ctx_.state.machine(),
+          arrival.by_administrator ? admission::TreeBudget() : tree_budget_, admitted);
+      !error.ok()) {
+    return error;
+  }
+  if (admitted->changes_backup_record) {
+    Error error = admission::CheckBackupRecord(command, ctx_.options.administrators);
+    if (!error.ok()) return error;
+  }
+  if (admitted->may_repeat_acl_entries) admission::DropRepeatedAclEntries(&checked->body);
+  // A command in a small batch is small. Only commands in large batches are measured.
+  if (arrival.batch_bytes <= model::kCommandBytesMax / 4) return {};
+  const size_t bytes_max = model::CommandBytesMax(
+      std::min(ctx_.options.value_bytes_max, model::ValueBytesMax(ctx_.state.machine().version())));
+  // The encoding of a set is little more than its path, its data and its caller's identities. It is
+  // not made just to measure it, because that copies the data.
+  const bool is_set = std::holds_alternative<model::Set>(command.body);
+  if (is_set && admitted->bytes + model::kMiB <= bytes_max) return {};
+  if (codec::EncodeCommand(command, ctx_.state.version()).size() <= bytes_max) return {};
+  return {.reason = Reason::kTooLarge,
+          .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes"),
+          .limit = model::LimitKind::kRequestSize};
+}
+
+void Requests::OnCommand(model::Command&& command, base::Instant deadline, Responder responder,
+                         Arrival arrival) {
+  const bool about_session = admission::IsAboutSession(command.body);
+  if (about_session && !PrepareSessionCommand(&command, responder, arrival)) return;
+  if (auto* finalize = std::get_if<model::SetMachineVersion>(&command.body)) [[unlikely]] {
+    Error error = ChooseFinalVersion(ctx_, administration_.channels, finalize);
+    if (!error.ok()) return ctx_.Refuse(responder, std::move(error));
+  }
+  admission::Admitted admitted;
+  if (Error error = CheckCommand(&command, arrival, &admitted); !error.ok()) {
+    // A command waits only if CheckOverload has refused it. NextReleased tests nothing else, so any
+    // other would be released at once and loop.
+    if (error.reason != Reason::kOverloaded || !arrival.waits_when_overloaded ||
+        CheckOverload().ok()) {
+      return ctx_.Refuse(responder, std::move(error));
+    }
+    return ctx_.lanes.HoldWhileOverloaded(
+        {std::move(command), deadline, std::move(responder), arrival});
+  }
+  if (const uint64_t cost = CostOfLongClose(command); cost > 0) {
+    if (!close_pace_.HasRoom()) {
+      ctx_.lanes.HoldBack(responder);
+      // It loses its deadline. Clients wait only briefly for a close, and if it were given up, the
+      // session's nodes would stay until it expires.
+      waiting_closes_.push_back({std::move(command), base::kNever, std::move(responder), arrival});
+      return;
+    }
+    close_pace_.Add(cost, ctx_.now());
+    last_close_ = pending_.end_number();
+  }
+  // It is sent with the next Flush, together with the others of this turn.
+  if (admitted.returns_data) ctx_.lanes.HoldBackIfFar(responder);
+  ctx_.budget.Spend(1 + admitted.bytes / model::kKiB);
+  ctx_.load.Count(command, admitted.bytes, ctx_.state.machine(), ctx_.now());
+  if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
+  pending_.Add({.command = std::move(command),
+                .bytes = admitted.bytes,
+                .growth = admitted.growth,
+                .responder = std::move(responder),
+                .arrived = ctx_.now(),
+                .deadline = deadline});
+}
+
+bool Requests::PrepareSessionCommand(model::Command* command, const Responder& responder,
+                                     Arrival arrival) {
+  const machine::Machine& machine = ctx_.state.machine();
+  admission::ClampSessionTimeout(&command->body, machine);
+  if (!machine.Supports(model::kNamespacesVersion)) {
+    if (std::holds_alternative<model::IdentifySession>(command->body)) {
+      ctx_.Answer(responder, command->session, {.revision = machine.applied()});
+      return false;
+    }
+    admission::DropClient(&command->body);
+  }
+  Error error = session_limits_.Check(*command, arrival.by_administrator, machine, pending_);
+  if (error.ok()) return true;
+  ctx_.Refuse(responder, std::move(error));
+  return false;
+}
+
+// A join that is left out is wanted again after the session's next read.
+void Requests::ProposeJoins() {
+  for (model::Command& join : ctx_.joins.Take()) {
+    if (ctx_.shutting_down() || !CheckDisk(join.body).ok() || !CheckOverload().ok()) continue;
+    ctx_.joins.OnNumbered(join);
+    pending_.Add({.command = std::move(join),
+                  .bytes = sizeof(model::Command),
+                  .arrived = ctx_.now(),
+                  .answered = true});
+  }
+}
+
+// Returns the next command that has waited in its lane and need not wait any longer.
+std::optional<Lanes::Held> Requests::NextReleased() {
+  while (true) {
+    if (std::optional<Lanes::Held> held = ctx_.lanes.TakeReleased()) return held;
+    const Lanes::Held* first = ctx_.lanes.FirstHeldByOverload();
+    if (first == nullptr ||
+        (!RefusesWrites() && first->deadline > ctx_.now() && !CheckOverload().ok()))
+      return std::nullopt;
+    ctx_.lanes.ResumeFirst();
+  }
+}
+
+uint64_t Requests::CostOfLongClose(const model::Command& command) const {
+  if (!std::holds_alternative<model::CloseSession>(command.body) &&
+      !std::holds_alternative<model::ExpireSessions>(command.body)) {
+    return 0;
+  }
+  const uint64_t cost = ctx_.state.machine().CostOf(command);
+  return cost >= ctx_.options.long_job_cost ? cost : 0;
+}
+
+bool Requests::TakeWaitingCloses() {
+  if (close_pace_.lacks_revision() && last_close_ < pending_.first_number()) {
+    close_pace_.SetRevision(ctx_.state.applied());
+  }
+  close_pace_.Update(storage_.stored(), ctx_.now());
+  bool any = false;
+  while (!waiting_closes_.empty() && (close_pace_.HasRoom() || RefusesWrites())) {
+    any = true;
+    Lanes::Held close = std::move(waiting_closes_.front());
+    waiting_closes_.pop_front();
+    if (RefusesWrites()) {
+      ctx_.Refuse(close.responder, ctx_.NotServing());
+    } else {
+      OnCommand(std::move(close.command), close.deadline, std::move(close.responder),
+                close.arrival);
+    }
+  }
+  return any;
+}
+
+bool Requests::TakeReleased() {
+  if (ctx_.state.on_worker()) return false;
+  bool any = TakeWaitingCloses();
+  while (std::optional<Lanes::Held> held = NextReleased()) {
+    any = true;
+    if (ctx_.shutting_down() || ctx_.serving->cut_off()) {
+      ctx_.Refuse(held->responder, ctx_.NotServing());
+    } else if (held->deadline <= ctx_.now()) {
+      ctx_.Refuse(held->responder,
+                  {.reason = Reason::kTimeout,
+                   .detail = "the write had to wait for earlier requests until its deadline"});
+    } else {
+      OnCommand(std::move(held->command), held->deadline, std::move(held->responder),
+                held->arrival);
+    }
+  }
+  return any;
+}
+
+}  // namespace pando::replica

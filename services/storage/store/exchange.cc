@@ -1,0 +1,185 @@
+#include "store/exchange.h"
+
+#include <algorithm>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "absl/strings/str_split.h"
+#include "store/data_dir.h"
+#include "store/peers_file.h"
+#include "store/set_aside.h"
+
+namespace pando::store {
+namespace {
+
+constexpr char kMovingOut[] = "moving-out.";
+constexpr char kMovingIn[] = "moving-in.";
+constexpr char kLogDir[] = "wal";
+// Release 0.4.0 wrote these. The log in the last folder was the commit of a recovery.
+constexpr char kSettingAside[] = "setting-aside";
+constexpr char kPuttingBack[] = "putting-back";
+constexpr char kReadyDir[] = "quorum-recovery/ready";
+constexpr char kOldDir[] = "quorum-recovery/old";
+
+// A plus sign stands for a slash.
+std::string MarkerOf(const Exchange& exchange) {
+  const std::string text = exchange.out.empty()
+                               ? kMovingIn + exchange.in
+                               : absl::StrCat(kMovingOut, exchange.out, ".", exchange.in);
+  return absl::StrReplaceAll(text, {{"/", "+"}});
+}
+
+// Returns false for any name that this file does not write, so that no other folder is ever moved.
+bool ParseMarker(std::string_view name, Exchange* exchange) {
+  const std::vector<std::string> parts =
+      absl::StrSplit(absl::StrReplaceAll(base::View(name), {{"+", "/"}}), '.');
+  *exchange = {.out = parts.size() == 3 ? parts[1] : "", .in = parts.back()};
+  const auto is_own = [](const std::string& dir) {
+    return dir.empty() || dir == kDamagedDir || dir == kIncomingDir || dir == kDiscardedDir ||
+           dir == kReadyDir || dir.starts_with(kPredecessorPrefix);
+  };
+  return MarkerOf(*exchange) == name && is_own(exchange->out) && is_own(exchange->in);
+}
+
+absl::Status WriteMarker(io::Disk* disk, const Exchange& exchange) {
+  const absl::Status created = disk->Open(MarkerOf(exchange), io::OpenMode::kCreate).status();
+  return created.ok() || absl::IsAlreadyExists(created) ? disk->SyncDir(".") : created;
+}
+
+absl::Status DeleteDurably(io::Disk* disk, const std::string& name) {
+  PANDO_RETURN_IF_ERROR(disk->DeleteTree(name));
+  return disk->SyncDir(".");
+}
+
+// A predecessor also takes along what a repair has set aside, and a claim. They describe its
+// ensemble, and would mislead the successor's servers.
+bool MovesTo(const std::string& dir, const std::string& name) {
+  if (dir.starts_with(kPredecessorPrefix)) {
+    return IsDataDirEntry(name) && name != "lock" && name != kScratchDir && !IsExchangeMarker(name);
+  }
+  return IsStoredData(name) || name == kIdentityFile || name == kPeersFile ||
+         name == kDamagedTreeDir;
+}
+
+// The log goes first, because it is the entry that is most likely to be a mount point.
+absl::Status MoveData(io::Disk* disk, const std::string& from, const std::string& to) {
+  absl::StatusOr<std::vector<std::string>> names = NamesIn(disk, from);
+  if (!names.ok()) return names.status();
+  const absl::StatusOr<std::vector<std::string>> moved = disk->List(to);
+  if (!moved.ok()) return moved.status();
+  std::ranges::partition(*names, [](const std::string& name) { return name == kLogDir; });
+  for (const std::string& name : *names) {
+    if (!MovesTo(to, name)) continue;
+    const std::string path = from == "." ? name : absl::StrCat(from, "/", name);
+    // After a crash, a renamed entry may have both names.
+    PANDO_RETURN_IF_ERROR(HasName(*moved, name) ? disk->DeleteTree(path)
+                                                : disk->Rename(path, absl::StrCat(to, "/", name)));
+  }
+  PANDO_RETURN_IF_ERROR(disk->SyncDir(to));
+  return names->empty() ? absl::OkStatus() : disk->SyncDir(from);
+}
+
+absl::Status MoveOut(io::Disk* disk, const Exchange& exchange) {
+  absl::Status moved = MoveData(disk, ".", exchange.out);
+  if (moved.ok()) return WriteMarker(disk, {.out = "", .in = exchange.in});
+  const absl::StatusOr<std::vector<std::string>> names = disk->List(exchange.out);
+  const auto is_data = [&](const std::string& name) { return MovesTo(exchange.out, name); };
+  if (names.ok() && std::ranges::none_of(*names, is_data)) {
+    PANDO_RETURN_IF_ERROR(DeleteDurably(disk, MarkerOf(exchange)));
+    PANDO_RETURN_IF_ERROR(DeleteDurably(disk, exchange.out));
+  }
+  return moved;
+}
+
+absl::Status MoveIn(io::Disk* disk, const std::string& dir) {
+  if (!dir.empty()) {
+    PANDO_RETURN_IF_ERROR(MoveData(disk, dir, "."));
+    PANDO_RETURN_IF_ERROR(DeleteDurably(disk, dir));
+  }
+  return DeleteDurably(disk, MarkerOf({.out = "", .in = dir}));
+}
+
+absl::StatusOr<bool> HasReleasedRecovery(io::Disk* disk) {
+  const absl::StatusOr<std::vector<std::string>> names = NamesIn(disk, kOldDir);
+  if (!names.ok()) return names.status();
+  return HasName(*names, kLogDir);
+}
+
+// Replaces a marker of release 0.4.0 by the one that means the same.
+absl::Status TranslateReleasedMarker(io::Disk* disk) {
+  const absl::StatusOr<std::vector<std::string>> names = disk->List(".");
+  if (!names.ok()) return names.status();
+  const absl::StatusOr<bool> recovers = HasReleasedRecovery(disk);
+  if (!recovers.ok()) return recovers.status();
+  if (*recovers) {
+    const absl::Status ready = disk->List(kReadyDir).status();
+    if (!ready.ok() && !absl::IsNotFound(ready)) return ready;
+    const std::string kept = absl::StrCat(kPredecessorPrefix, 1);
+    PANDO_RETURN_IF_ERROR(
+        WriteMarker(disk, ready.ok() ? Exchange{"", kReadyDir} : Exchange{kept, kIncomingDir}));
+    PANDO_RETURN_IF_ERROR(disk->Rename(kOldDir, kept));
+    PANDO_RETURN_IF_ERROR(disk->SyncDir(kScratchDir));
+  } else if (HasName(*names, kPuttingBack)) {
+    PANDO_RETURN_IF_ERROR(WriteMarker(disk, {.out = "", .in = kDamagedDir}));
+    PANDO_RETURN_IF_ERROR(disk->Delete(kPuttingBack));
+  } else if (HasName(*names, kSettingAside)) {
+    PANDO_RETURN_IF_ERROR(disk->MakeDir(kDamagedDir));
+    PANDO_RETURN_IF_ERROR(WriteMarker(disk, {.out = kDamagedDir}));
+    PANDO_RETURN_IF_ERROR(disk->Rename(kSettingAside, kWhyFile));
+  }
+  return disk->SyncDir(".");
+}
+
+}  // namespace
+
+absl::Status RunExchange(io::Disk* disk, const Exchange& exchange) {
+  PANDO_RETURN_IF_ERROR(disk->MakeDir(exchange.out));
+  if (exchange.out.starts_with(kScratchDir) || exchange.in.starts_with(kScratchDir)) {
+    PANDO_RETURN_IF_ERROR(disk->SyncDir(kScratchDir));
+  }
+  PANDO_RETURN_IF_ERROR(disk->SyncDir("."));
+  PANDO_RETURN_IF_ERROR(WriteMarker(disk, exchange));
+  return FinishExchange(disk);
+}
+
+absl::StatusOr<bool> HasUnfinishedExchange(io::Disk* disk) {
+  const absl::StatusOr<std::vector<std::string>> names = NamesIn(disk, ".");
+  if (!names.ok()) return names.status();
+  if (std::ranges::any_of(*names, IsExchangeMarker)) return true;
+  return HasReleasedRecovery(disk);
+}
+
+// Nothing is moved in while the first marker exists, so moving out can be repeated until then.
+absl::Status FinishExchange(io::Disk* disk) {
+  PANDO_RETURN_IF_ERROR(TranslateReleasedMarker(disk));
+  const absl::StatusOr<std::vector<std::string>> names = disk->List(".");
+  if (!names.ok()) return names.status();
+  // If both markers exist, the first one sorts last.
+  for (auto name = names->rbegin(); name != names->rend(); ++name) {
+    Exchange exchange;
+    if (!ParseMarker(*name, &exchange)) continue;
+    if (!exchange.out.empty()) {
+      PANDO_RETURN_IF_ERROR(MoveOut(disk, exchange));
+      PANDO_RETURN_IF_ERROR(DeleteDurably(disk, *name));
+    }
+    return MoveIn(disk, exchange.in);
+  }
+  return absl::OkStatus();
+}
+
+bool IsExchangeMarker(std::string_view name) {
+  Exchange unused;
+  return name == kSettingAside || name == kPuttingBack || ParseMarker(name, &unused);
+}
+
+absl::StatusOr<std::vector<std::string>> NamesIn(io::Disk* disk, const std::string& dir) {
+  absl::StatusOr<std::vector<std::string>> names = disk->List(dir);
+  if (absl::IsNotFound(names.status())) names.emplace();
+  return names;
+}
+
+bool HasName(const std::vector<std::string>& names, std::string_view name) {
+  return std::find(names.begin(), names.end(), name) != names.end();
+}
+
+}  // namespace pando::store

@@ -1,0 +1,69 @@
+// A start repeats its three parts until the data is loaded or refused: it reads the facts
+// (start_facts.h), chooses a step (start_steps.h), and carries that out, by an exchange if data has
+// to move (exchange.h). pandod and the simulator both start in this way.
+//
+// REQUIRES: the caller holds the directory's lock.
+#ifndef PANDO_STORE_STARTER_H_
+#define PANDO_STORE_STARTER_H_
+
+#include <optional>
+#include <string>
+
+#include "base/status.h"
+#include "base/time.h"
+#include "io/disk.h"
+#include "model/ids.h"
+#include "model/restart_cause.h"
+#include "store/start_facts.h"
+#include "store/start_steps.h"
+
+namespace pando::store {
+
+// This has the steps that need to understand the files.
+class DataLoader {
+ public:
+  virtual ~DataLoader() = default;
+
+  struct Outcome {
+    absl::Status status;
+    // This is set if the error is one that a repair may remove. No file stays open then.
+    std::optional<model::Damage> damage = std::nullopt;
+  };
+  // Opens the data, or creates it. A tree or a log that `known` names is not used again.
+  virtual Outcome Load(const model::Damage* known) = 0;
+  // Returns true if the directory has a tree with a revision.
+  virtual bool HasTree() = 0;
+  // Verifies all files of `dir`, which is "." or a folder that was set aside.
+  virtual bool IsSound(const std::string& dir) = 0;
+  // Returns none if the folder has no cluster id that can be read.
+  virtual model::ClusterId ClusterOf(const std::string& dir) = 0;
+  // Returns false if the directory's own files do not suffice.
+  virtual absl::StatusOr<bool> RebuildTree() = 0;
+  // Returns true if other servers can supply the data.
+  virtual absl::StatusOr<bool> HasPeers() = 0;
+  // Creates a data directory in kIncomingDir, and syncs it.
+  virtual absl::Status BuildSuccessor(const model::Succession& succession) = 0;
+
+  virtual void OnDamage(const model::Damage& damage) = 0;
+  // Reports a step that the operator should know of, with the folder that has got the old data.
+  virtual void OnChange(StartStep step, const std::string& dir) = 0;
+  // The old data stays in force.
+  virtual void OnSuccessionFailed(const absl::Status& error) = 0;
+};
+
+struct Started {
+  StartFacts facts;
+  // This is set if there is earlier data. It is the ensemble of that data, if that is known.
+  std::optional<model::ClusterId> set_aside;
+};
+
+struct StartOptions {
+  bool self_repair = true;
+  model::RestartCause cause = {};
+  base::WallTime now = {};
+};
+absl::StatusOr<Started> StartDataDir(io::Disk* disk, DataLoader* loader, StartOptions options);
+
+}  // namespace pando::store
+
+#endif  // PANDO_STORE_STARTER_H_
