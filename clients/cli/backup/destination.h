@@ -33,9 +33,10 @@ class Destination {
   absl::StatusOr<Ancestry> AncestryOf(const BackupName& name) const;
   absl::Status Delete(const BackupName& name) const;
 
- private:
   std::string PathOf(const BackupName& name) const;
   absl::StatusOr<std::vector<std::string>> ListFiles() const;
+
+ private:
   absl::Status Read(const BackupName& name, const TakeBytes& take) const;
 
   const std::string location_;

@@ -136,7 +136,8 @@ CommandLine::CommandLine() {
   AddGroup(this, "Access and quota commands", {AddWhoAmI, AddAcl, AddNamespace, AddQuota});
   AddGroup(this, "Setup commands", {AddSetup, AddBootstrap});
   AddGroup(this, "Maintenance commands", {AddHealth, AddMember, AddLeader, AddFinalizeUpgrade});
-  AddGroup(this, "Backup and recovery commands", {AddBackup, AddSnapshot, AddRecoverQuorum});
+  AddGroup(this, "Backup and recovery commands",
+           {AddBackup, AddRestore, AddSnapshot, AddRecoverQuorum});
   AddGroup(this, "ZooKeeper migration commands", {AddCheckZooKeeper, AddConfig, AddFinalizeMove});
   AddGroup(this, "Testing commands", {AddDev, AddBench, AddCerts});
   AddGroup(this, "Help commands", {AddCompletion, AddHelp});

@@ -120,6 +120,7 @@ void AddMember(CommandLine* line);
 void AddMemberLifecycle(CommandLine* line, CLI::App* member);
 void AddLeader(CommandLine* line);
 void AddFinalizeUpgrade(CommandLine* line);
+void AddRestore(CommandLine* line);
 void AddRecoverQuorum(CommandLine* line);
 void AddBackup(CommandLine* line);
 void AddSnapshot(CommandLine* line);

@@ -1,47 +1,27 @@
 // recover-quorum: says what may be lost, asks, and makes the server with the newest log go on.
-#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <set>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/quantity.h"
 #include "base/status.h"
-#include "base/text.h"
 #include "cli/commands/command.h"
 #include "cli/commands/confirmation.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/recovery_plan.h"
+#include "cli/ensemble/succession.h"
 #include "cli/ensemble/survey.h"
-#include "model/lineage.h"
 
 namespace pando::cli {
 namespace {
-
-constexpr std::chrono::milliseconds kRecoveryPollInterval{100};
 
 struct RecoverQuorumArguments {
   std::vector<std::string> lost;
   bool yes = false;
 };
-
-absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string>& words) {
-  std::set<int64_t> ids;
-  for (const std::string& word : words) {
-    int64_t id = 0;
-    if (!absl::SimpleAtoi(word, &id) || id < 1) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("--lost: ", base::Quoted(word), " is not the id of a server"));
-    }
-    ids.insert(id);
-  }
-  return ids;
-}
 
 absl::StatusOr<RecoveryPlan> FetchRecoveryPlan(const Globals& globals,
                                                const std::set<int64_t>& declared_lost) {
@@ -66,7 +46,9 @@ absl::Status ConfirmRecovery(const Globals& globals, const std::set<int64_t>& de
       "the servers' state differs from what was shown, so nothing was changed; run this again");
 }
 
-absl::Status RequestRecovery(ConnectionOptions options, const RecoveryPlan& plan) {
+// Returns the id of the restored ensemble.
+absl::StatusOr<uint64_t> Recover(const ConnectionOptions& to_survivor, const RecoveryPlan& plan) {
+  ConnectionOptions options = to_survivor;
   options.cluster = plan.cluster;
   Connection connection(std::move(options));
   // The address may be that of a load balancer. Both calls use the same connection to it.
@@ -81,35 +63,9 @@ absl::Status RequestRecovery(ConnectionOptions options, const RecoveryPlan& plan
   const absl::Status called =
       connection.Call(CallKind::kWrite, &v1::ClusterService::Stub::RecoverQuorum,
                       v1::RecoverQuorumRequest(), &response);
-  // The restart may have cut off the response. WaitForRecovery finds out what has happened.
-  return absl::IsAborted(called) ? absl::OkStatus() : called;
-}
-
-// Returns the id of the restored ensemble.
-absl::StatusOr<uint64_t> WaitForRecovery(const ConnectionOptions& options,
-                                         const RecoveryPlan& plan) {
-  const auto deadline = Connection::Clock::now() + options.timeout;
-  bool has_old_data = false;
-  do {
-    std::this_thread::sleep_for(kRecoveryPollInterval);
-    Connection connection(options);
-    v1::StatusResponse status;
-    const uint64_t cluster = AskStatus(&connection, &status).ok() ? connection.cluster() : 0;
-    has_old_data = cluster == plan.cluster;
-    if (cluster != 0 &&
-        model::IsRestoredFrom(model::ClusterId(cluster), model::ClusterId(plan.cluster))) {
-      return cluster;
-    }
-  } while (Connection::Clock::now() < deadline);
-  const std::string subject =
-      absl::StrCat("after ", base::FormatDuration(options.timeout), ", server ", plan.survivor);
-  if (has_old_data) {
-    return absl::FailedPreconditionError(
-        subject + " still runs with its old data; its log says why, such as a full disk");
-  }
-  return absl::AbortedError(
-      subject + " has not finished the recovery; a large tree takes longer. See its log, and " +
-      "`pando status`");
+  // The restart may have cut off the response. WaitForSuccessor finds out what has happened.
+  if (!absl::IsAborted(called)) PANDO_RETURN_IF_ERROR(called);
+  return WaitForSuccessor(to_survivor, status.server(), to_survivor.timeout);
 }
 
 absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArguments& arguments) {
@@ -122,8 +78,7 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
 
   const ConnectionOptions to_survivor =
       OptionsForAnyServer(globals.Connect(), plan->address, plan->tls_server_name);
-  PANDO_RETURN_IF_ERROR(RequestRecovery(to_survivor, *plan));
-  const absl::StatusOr<uint64_t> cluster = WaitForRecovery(to_survivor, *plan);
+  const absl::StatusOr<uint64_t> cluster = Recover(to_survivor, *plan);
   if (!cluster.ok()) return cluster.status();
   const std::string id = ClusterIdText(*cluster);
   switch (globals.FormatOr(Format::kTable)) {
@@ -149,7 +104,7 @@ void AddRecoverQuorum(CommandLine* line) {
                  "Go on with the newest data after a majority of the voters has lost theirs",
                  RunRecoverQuorum);
   AddList(command, "--lost", &arguments->lost,
-          "Voters that do not answer, and will never run with their data again")
+          "Voters that do not answer, and whose data you give up")
       ->type_name("ID,…");
   command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
   command->footer(

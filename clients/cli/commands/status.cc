@@ -1,6 +1,9 @@
+#include <map>
+#include <string>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "base/text.h"
 #include "cli/commands/command.h"
 #include "cli/ensemble/comparison.h"
 #include "cli/ensemble/ensemble_status.h"
@@ -18,6 +21,14 @@ absl::Status Status(const Globals& globals) {
   for (const Survey::Answer* answer : survey->OfEnsemble()) views.push_back(answer->status);
   const EnsembleStatus status = CombineStatus(views.front(), {views.begin() + 1, views.end()});
   Print(EnsembleStatusText(status, globals.FormatOr(Format::kTable), globals.ShownColumns()));
+  std::map<int64_t, std::string> phases;
+  for (const Survey::Answer& answer : survey->answers)
+    phases[answer.id()] = answer.status.server().phase();
+  for (const auto& [id, phase] : phases) {
+    if (phase.empty() || phase == "member") continue;
+    Note(absl::StrCat("server ", id, " is in the phase \"", base::Printable(phase),
+                      "\", and no member yet"));
+  }
   if (const absl::Status one = CheckOneEnsemble(*survey); !one.ok()) {
     return absl::FailedPreconditionError(absl::StrCat(one.message(), "; see `pando doctor`"));
   }

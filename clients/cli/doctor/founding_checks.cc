@@ -50,7 +50,7 @@ std::string AdviceOnForming(const StatesById& servers) {
   if (has_lost_data) {
     return "The ensemble has existed, and its data is missing here. Check that the volumes are "
            "mounted, start the other servers, and name them all in --endpoints. If none has the "
-           "data, see docs/disaster-recovery.md.";
+           "data, run `pando restore FILE` (docs/disaster-recovery.md).";
   }
   if (settings.size() > 1) {
     return absl::StrCat("Give all servers the same --cluster-id. It is ", DifferenceText(settings),
@@ -59,7 +59,8 @@ std::string AdviceOnForming(const StatesById& servers) {
   if (needs_bootstrap) {
     return "If the ensemble is new, start every server with the same --initial-cluster, and run "
            "`pando bootstrap`. If it has had data, do not: check that the volumes are mounted, "
-           "start the other servers, and name them all in --endpoints.";
+           "start the other servers, and name them all in --endpoints. If the data is lost, run "
+           "`pando restore FILE`.";
   }
   return "Start every server with the same --initial-cluster, or check its --join. If the ensemble "
          "exists already, name all its servers in --endpoints, and run this again.";

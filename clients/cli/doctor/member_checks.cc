@@ -210,6 +210,18 @@ std::optional<Finding> JudgeMajority(const Examination& examination) {
 
 Findings CheckMembers(const Examination& examination) {
   if (!examination.administrator) return {};
+  // All other advice would take the restored servers for ones that have lost their data.
+  const std::set<int64_t> restored = ServersInRestore(examination.survey);
+  if (!restored.empty() && examination.leader == 0) {
+    return {{Severity::kCritical,
+             examination.members.empty() ? "not-formed" : "no-leader",
+             {},
+             absl::StrCat("a restore is not finished, so writes fail: ", ServersText(restored),
+                          " cannot form an ensemble until all servers of --initial-cluster have "
+                          "the same backup"),
+             "Start all of today's servers as they are, and run `pando restore FILE` with the "
+             "backup (docs/backups.md)."}};
+  }
   Findings findings = FindStrayServers(examination);
   if (examination.members.empty()) return findings;
   if (const auto finding = JudgeMajority(examination)) findings.push_back(*finding);

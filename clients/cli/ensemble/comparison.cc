@@ -98,6 +98,14 @@ absl::Status CheckOneEnsemble(const Survey& survey) {
   return absl::OkStatus();
 }
 
+std::set<int64_t> ServersInRestore(const Survey& survey) {
+  std::set<int64_t> ids;
+  for (const Survey::Answer& answer : survey.answers) {
+    if (answer.status.server().phase() == "restored") ids.insert(answer.id());
+  }
+  return ids;
+}
+
 bool Census::HasLostMajority() const {
   const auto remaining =
       std::count_if(voters.begin(), voters.end(), [&](int64_t id) { return !lost.contains(id); });

@@ -19,6 +19,9 @@ std::string ServersText(const std::set<int64_t>& ids);
 // Returns FAILED_PRECONDITION, and names them, if the servers belong to separate ensembles.
 absl::Status CheckOneEnsemble(const Survey& survey);
 
+// Returns the servers that have the state of `pando snapshot restore`, and no ensemble yet.
+std::set<int64_t> ServersInRestore(const Survey& survey);
+
 // A Census divides the members of the ensemble by what is proven about their data. Silence proves
 // nothing: a server that does not answer may be running with its data, behind a partition.
 //

@@ -103,7 +103,7 @@ TEST_F(Comparison, TheHighestTermSurvivesBeforeTheLongestLog) {
   const RecoveryPlan plan = PlanRecovery(survey_, {}).value();
   EXPECT_EQ(plan.survivor, 2);
   EXPECT_EQ(plan.outdated, (Ids{1, 3}));
-  EXPECT_THAT(RecoveryPlanText(plan), testing::HasSubstr("restart servers 1, 3 with an empty"));
+  EXPECT_THAT(RecoveryPlanText(plan), testing::HasSubstr("The data of servers 1, 3 is set aside"));
 }
 
 TEST_F(Comparison, ASilentVoterMayHaveANewerLogEvenIfTheMajorityIsLost) {

@@ -40,6 +40,12 @@ absl::Status CheckDeclaredLost(const Census& census, int64_t id) {
 absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
                                           const std::set<int64_t>& declared_lost) {
   PANDO_RETURN_IF_ERROR(CheckOneEnsemble(survey));
+  if (const std::set<int64_t> restored = ServersInRestore(survey); !restored.empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("a backup was restored on ", ServersText(restored),
+                     ", and this would bring back the data that it was to replace: finish with "
+                     "`pando restore FILE`, or start those servers on empty directories"));
+  }
   Census census = TakeCensus(survey);
   if (census.newest == nullptr) {
     return absl::FailedPreconditionError(
@@ -56,7 +62,7 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
     return absl::FailedPreconditionError(absl::StrCat(
         "there is no answer from ", ServersText(unknown),
         ", whose data may be intact and newer: start every voter, also on an empty disk, and check "
-        "the network. For servers that will never run with their data again, add --lost ",
+        "the network. To give up their data, add --lost ",
         absl::StrJoin(unknown, ",")));
   }
   RecoveryPlan plan{.cluster = survey.cluster,
@@ -99,15 +105,17 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
     absl::StrAppend(
         &text, "- The data of ", ServersText(plan.lost), " is replaced by a copy. ",
         "If a volume is only not mounted, or fails to read for now,\n  bring it back instead: "
-        "nothing is lost then. If it returns later, two ensembles may serve.\n");
+        "nothing is lost then.\n");
   }
   if (!plan.silent.empty()) {
     absl::StrAppend(&text, "- The old data of ", ServersText(plan.silent),
-                    " must never be started again, or two ensembles may serve.\n");
+                    " is set aside as soon as the restored ensemble reaches it.\n  Until then, a "
+                    "majority of such servers would serve beside it.\n");
   }
   if (!plan.outdated.empty()) {
-    absl::StrAppend(&text, "- Afterwards, restart ", ServersText(plan.outdated),
-                    " with an empty data directory.\n");
+    absl::StrAppend(
+        &text, "- The data of ", ServersText(plan.outdated),
+        " is set aside. A server before 0.5.0 needs a restart on an empty directory.\n");
   }
   return text;
 }

@@ -23,7 +23,7 @@ struct RecoveryPlan {
   std::set<int64_t> lost;
   // These members do not answer. The operator has declared the voters among them lost.
   std::set<int64_t> silent;
-  // These members have the old ensemble's data too, so they cannot follow the new one.
+  // These members have the old ensemble's data too, which they set aside.
   std::set<int64_t> outdated;
 
   friend bool operator==(const RecoveryPlan&, const RecoveryPlan&) = default;

@@ -47,6 +47,10 @@ class Surveyor {
     for (const v1::MemberStatus& member : view.members()) {
       Ask({.address = member.addresses().client(), .status = {}});
     }
+    for (const v1::Member& server : view.server().known_servers()) {
+      if (server.id() != view.server().id())
+        Ask({.address = server.addresses().client(), .status = {}});
+    }
   }
 
   // Waits for the open questions, and appends their answers in the order in which they were asked.

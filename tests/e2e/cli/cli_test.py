@@ -621,7 +621,7 @@ class General(CliTest):
                                     "health", "dev", "bench", "completion", "certs", "config",
                                     "watchers", "mv", "undo", "namespace", "console", "edit",
                                     "find", "du", "cp", "diff", "dump", "load", "quota", "history",
-                                    "doctor", "bootstrap",
+                                    "doctor", "bootstrap", "restore",
                                     "backup", "init", "install", "renew"})
         for command in commands:
             self.assertIn(command, self.out(command, "--help"))

@@ -1,6 +1,6 @@
 """Seeded sequences of an operator's slips, on three real servers that have --cluster-id.
 
-The rules are those of harness/careless.py.
+The rules are those of harness/careless.py, and a sixth: at the end, the backup can be restored.
 
 SEEDS is a list such as "1,2,3", and STEPS is the length of each sequence.
 """
@@ -189,6 +189,14 @@ class Site(careless.Site):
             self.await_all()
 
     def restore(self, _):
+        self.start_all_with_the_right_id()
+        self.unmounted.clear()
+        harness.wait_until(
+            lambda: self.pando("restore", self.backup, "--yes", check=False).returncode == 0,
+            "the restore")
+        self.accept_new_ensemble()
+
+    def restore_offline(self, _):
         self.mistyped.clear()
         self.unmounted.clear()
         self.reconnect()
@@ -241,14 +249,16 @@ class Site(careless.Site):
         return self.ensemble.pando(*ROOT, "doctor", "--only=members,serving", "--timeout=2s",
                                    "-o", "json", check=False)
 
-    def heal(self):
-        """Starts all servers with the right id first."""
+    def start_all_with_the_right_id(self):
         self.reconnect()
         for server in self.servers:
             if server in self.suspended or server in self.mistyped:
                 self.mistyped.discard(server)
                 self.stop(server)
             self.start(server)
+
+    def heal(self):
+        self.start_all_with_the_right_id()
         super().heal()
 
     def follow(self, findings):
@@ -266,7 +276,8 @@ class Site(careless.Site):
 STEPS_OF_SITE = [Site.stop_or_start, Site.wipe, Site.unmount_or_mount, Site.start_old_copy,
                  Site.suspend_or_resume, Site.mistype_or_correct_id, Site.cut_off_or_reconnect,
                  Site.give_address_away, Site.shrink_and_grow,
-                 Site.reboot_with_other_volumes, Site.rolling_update, Site.restore]
+                 Site.reboot_with_other_volumes, Site.rolling_update, Site.restore,
+                 Site.restore_offline]
 
 
 class CarelessOperator(DoctorCase):
@@ -284,6 +295,8 @@ class CarelessOperator(DoctorCase):
                         step(site, site.servers[index])
                         site.check()
                     site.heal()
+                    site.restore(None)
+                    site.check()
 
 
 if __name__ == "__main__":

@@ -1,0 +1,37 @@
+// A BackupSource is a verified backup that can be read again, wherever it has come from.
+#ifndef PANDO_CLIENTS_CLI_BACKUP_SOURCE_H_
+#define PANDO_CLIENTS_CLI_BACKUP_SOURCE_H_
+
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <string>
+
+#include "absl/status/statusor.h"
+#include "cli/backup/ancestry.h"
+#include "cli/snapshot/snapshot_check.h"
+
+namespace pando::cli {
+
+class BackupSource {
+ public:
+  // `location` is a file or a folder, local or of rclone, or "-" for the standard input. A folder
+  // stands for its newest backup of the ensemble `cluster`, which may be 0 if it is unknown. All
+  // but a local file pass through TMPDIR.
+  static absl::StatusOr<BackupSource> Open(const std::string& location, uint64_t cluster);
+
+  const std::string& name() const { return name_; }
+  const SnapshotFacts& facts() const { return facts_; }
+  absl::Status Read(const TakeBytes& take) const;
+
+ private:
+  absl::Status OpenFile();
+
+  std::string name_;
+  SnapshotFacts facts_;
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_{nullptr, std::fclose};
+};
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_BACKUP_SOURCE_H_

@@ -1,0 +1,223 @@
+// restore: verifies a backup, says what will be lost, asks, and replaces the ensemble by it.
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <random>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/strings/str_cat.h"
+#include "base/status.h"
+#include "base/text.h"
+#include "cli/backup/source.h"
+#include "cli/commands/command.h"
+#include "cli/commands/confirmation.h"
+#include "cli/ensemble/comparison.h"
+#include "cli/ensemble/restore_plan.h"
+#include "cli/ensemble/succession.h"
+#include "cli/output/progress.h"
+#include "model/limits.h"
+
+namespace pando::cli {
+namespace {
+
+struct RestoreArguments {
+  std::string from;
+  std::vector<std::string> lost;
+  int64_t above = 0;
+  bool if_empty = false;
+  bool yes = false;
+};
+
+absl::StatusOr<RestorePlan> FetchRestorePlan(const Globals& globals,
+                                             const RestoreArguments& arguments) {
+  const absl::StatusOr<std::set<int64_t>> lost = ParseLostServers(arguments.lost);
+  if (!lost.ok()) return lost.status();
+  Connection connection = globals.ConnectWithoutRoot();
+  const absl::StatusOr<Survey> survey = TakeSurvey(&connection, connection.options().timeout);
+  if (!survey.ok()) return survey.status();
+  return PlanRestore(*survey, connection.options().endpoints, *lost);
+}
+
+// Returns 0 if neither the servers' data nor their configuration names an ensemble.
+uint64_t IntendedCluster(const RestorePlan& plan) {
+  return plan.cluster() != 0 ? plan.cluster()
+                             : plan.servers.at(plan.first).status.server().configured_cluster_id();
+}
+
+std::set<int64_t> RestoredServers(const RestorePlan& plan) {
+  std::set<int64_t> ids;
+  for (const auto& [id, answer] : plan.servers) ids.insert(id);
+  return ids;
+}
+
+std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup) {
+  const SnapshotFacts& facts = backup.facts();
+  const uint64_t source = facts.header.cluster.value();
+  std::string text =
+      absl::StrCat("The backup in ", base::Printable(backup.name()), " is intact.\nIt has ",
+                   facts.nodes, " nodes as of ", TimeText(facts.time.ms), ", at revision ",
+                   facts.header.mark.revision.value(), ".\n\n");
+  for (const auto& [id, answer] : plan.servers) {
+    const int64_t last = answer.status.server().last_log_revision();
+    absl::StrAppend(
+        &text, "- Server ", id, " at ", base::Printable(answer.address),
+        last == 0 ? " has no data" : absl::StrCat(" gives up its data of revision ", last), ".\n");
+  }
+  if (!plan.silent.empty()) {
+    absl::StrAppend(&text, "- There is no answer from ", ServersText(plan.silent),
+                    ". A member gets the backup when the others reach it.\n");
+  }
+  if (!plan.left_out.empty()) {
+    absl::StrAppend(&text, "- The restored ensemble will not have ", ServersText(plan.left_out),
+                    " of --initial-cluster, which no endpoint names.\n");
+  }
+  if (!AreRelated(source, IntendedCluster(plan))) {
+    absl::StrAppend(&text, "- The backup is of ANOTHER ensemble, ", ClusterIdText(source), ".\n");
+  }
+  return text +
+         "- Every write since the backup is lost, and all sessions end with their locks.\n"
+         "- Each server keeps its old data in a folder before-recovery-TIME.\n";
+}
+
+absl::Status UploadBackup(Connection* connection, const BackupSource& backup, uint64_t upload) {
+  Progress progress(/*total=*/0);
+  v1::UploadBackupRequest request;
+  request.set_upload_id(upload);
+  const auto send = [&] {
+    v1::UploadBackupResponse response;
+    absl::Status sent = connection->Call(
+        CallKind::kRepeatableWrite, &v1::ClusterService::Stub::UploadBackup, request, &response);
+    progress.Step(request.chunk().size());
+    request.set_offset(request.offset() + static_cast<int64_t>(request.chunk().size()));
+    request.clear_chunk();
+    return sent;
+  };
+  PANDO_RETURN_IF_ERROR(backup.Read([&](std::string_view part) {
+    request.mutable_chunk()->append(part);
+    return request.chunk().size() < model::kMiB ? absl::OkStatus() : send();
+  }));
+  return send();
+}
+
+// Returns the id of the restored ensemble, once all servers that have answered serve it.
+absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePlan& plan,
+                                        const BackupSource& backup, int64_t above) {
+  const auto options_for = [&](const Survey::Answer& server) {
+    return OptionsForAnyServer(globals.ConnectWithoutRoot(), server.address,
+                               server.tls_server_name);
+  };
+  const Survey::Answer& first = plan.servers.at(plan.first);
+  v1::RestoreRequest request;
+  request.set_storage_id(first.status.server().storage_id());
+  request.set_upload_id(uint64_t{std::random_device()()} + 1);
+  request.set_above_revision(std::max(above, plan.last_revision));
+  request.mutable_additional_members()->Add(plan.additional_members.begin(),
+                                            plan.additional_members.end());
+  Connection connection(options_for(first));
+  PANDO_RETURN_IF_ERROR(base::Annotate(UploadBackup(&connection, backup, request.upload_id()),
+                                       "nothing was changed"));
+  v1::RestoreResponse response;
+  const absl::Status called =
+      connection.Call(CallKind::kWrite, &v1::ClusterService::Stub::Restore, request, &response);
+  // The restart may have cut off the response. WaitForSuccessor finds out what has happened.
+  if (!absl::IsAborted(called)) PANDO_RETURN_IF_ERROR(called);
+
+  const std::chrono::milliseconds time_max =
+      connection.options().timeout + std::chrono::seconds(30 + backup.facts().bytes / model::kMiB);
+  absl::StatusOr<uint64_t> cluster =
+      WaitForSuccessor(options_for(first), first.status.server(), time_max);
+  if (!cluster.ok()) return cluster;
+  for (const auto& [id, server] : plan.servers) {
+    const v1::ServerState& before = server.status.server();
+    if (id == plan.first || before.last_log_revision() == 0) continue;
+    AskToFollow(options_for(server), before.storage_id(), *cluster);
+  }
+  const auto deadline = Connection::Clock::now() + time_max;
+  for (const auto& [id, server] : plan.servers) {
+    PANDO_RETURN_IF_ERROR(WaitForFollower(options_for(server), id, *cluster, deadline));
+  }
+  return cluster;
+}
+
+void PrintRestored(Format format, uint64_t cluster, const std::set<int64_t>& servers) {
+  const std::string id = ClusterIdText(cluster);
+  if (format == Format::kRaw) return Print(id + "\n");
+  if (format == Format::kJson)
+    return Print(Line({{"cluster_id", id}, {"restored_servers", servers}}) + "\n");
+  Print(servers.empty()
+            ? absl::StrCat("the ensemble ", id, " exists already; nothing was changed\n")
+            : absl::StrCat("restored ", ServersText(servers), " as cluster ", id, "\n"));
+}
+
+absl::Status CheckAllEmpty(const RestorePlan& plan) {
+  const bool all_empty = std::ranges::all_of(
+      plan.servers, [](const auto& server) { return !server.second.status.server().lost_data(); });
+  if (all_empty && plan.last_revision == 0 && plan.silent.empty() && plan.left_out.empty())
+    return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      "--if-empty needs an answer from every server that it has never had data; see `pando "
+      "status`");
+}
+
+absl::Status RunRestore(const Globals& globals, const RestoreArguments& arguments) {
+  const Format format = globals.FormatOr(Format::kTable);
+  const absl::StatusOr<RestorePlan> plan = FetchRestorePlan(globals, arguments);
+  if (!plan.ok()) return plan.status();
+  if (arguments.if_empty && plan->cluster() != 0) {
+    PrintRestored(format, plan->cluster(), {});
+    return absl::OkStatus();
+  }
+  if (arguments.if_empty) PANDO_RETURN_IF_ERROR(CheckAllEmpty(*plan));
+  const absl::StatusOr<BackupSource> backup =
+      BackupSource::Open(arguments.from, IntendedCluster(*plan));
+  if (!backup.ok()) return backup.status();
+  std::fputs(RestorePlanText(*plan, *backup).c_str(), stderr);
+  if (!arguments.yes && !arguments.if_empty) {
+    if (!CanAskUser())
+      return absl::FailedPreconditionError("nothing was changed; to confirm, add --yes");
+    if (!UserConfirms("\nRestore this backup?"))
+      return absl::FailedPreconditionError("nothing was changed");
+  }
+  // The download and the answer may have taken minutes.
+  const absl::StatusOr<RestorePlan> now = FetchRestorePlan(globals, arguments);
+  if (!now.ok()) return now.status();
+  if (!now->HasSameServers(*plan)) {
+    return absl::FailedPreconditionError(
+        "the servers' state differs from what was shown, so nothing was changed; run this again");
+  }
+  const absl::StatusOr<uint64_t> cluster = RestoreServers(globals, *now, *backup, arguments.above);
+  if (cluster.ok()) PrintRestored(format, *cluster, RestoredServers(*now));
+  return cluster.status();
+}
+
+}  // namespace
+
+void AddRestore(CommandLine* line) {
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "restore", "Replace the data of the running servers by a backup",
+                 RunRestore);
+  command
+      ->add_option("FILE", arguments->from,
+                   "A backup, or a folder of `pando backup` for its newest one; also REMOTE:PATH "
+                   "of rclone, or - for stdin")
+      ->required();
+  AddList(command, "--lost", &arguments->lost, "Voters that are down, if they are a majority")
+      ->type_name("ID,…");
+  command
+      ->add_option("--above", arguments->above,
+                   "Last revision of the lost ensemble, if that was restored too")
+      ->transform(Decimal())
+      ->check(AtLeast(0))
+      ->type_name("REVISION");
+  command->add_flag("--if-empty", arguments->if_empty,
+                    "Restore only if no server has had data, and do not ask");
+  command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
+  command->footer(
+      "The servers may serve, lack a majority, or be empty. They keep their old data aside. If the "
+      "command is interrupted,\nrun it again. See docs/backups.md.");
+}
+
+}  // namespace pando::cli

@@ -1,0 +1,189 @@
+#include "cli/ensemble/restore_plan.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "base/host_name.h"
+#include "base/host_port.h"
+#include "base/status.h"
+#include "cli/ensemble/comparison.h"
+#include "model/lineage.h"
+
+namespace pando::cli {
+namespace {
+
+const v1::Member& KnownServer(const Survey::Answer& view, int64_t id) {
+  for (const v1::Member& server : view.status.server().known_servers()) {
+    if (server.id() == id) return server;
+  }
+  return v1::Member::default_instance();
+}
+
+const std::string& KnownPeerAddress(const Survey::Answer& view, int64_t id) {
+  const std::string& address = KnownServer(view, id).addresses().peer();
+  return address.empty() ? RowOf(view.status, id).addresses().peer() : address;
+}
+
+// Any server may answer at an address that only a membership names.
+bool IsMeant(const Survey& survey, const Survey::Answer& answer) {
+  const std::string& own = KnownPeerAddress(answer, answer.id());
+  return answer.is_endpoint || std::ranges::any_of(survey.answers, [&](const Survey::Answer& view) {
+           return view.is_endpoint && !own.empty() &&
+                  base::SameAddress(KnownPeerAddress(view, answer.id()), own);
+         });
+}
+
+uint64_t EnsembleOf(const Survey::Answer& answer) {
+  return answer.cluster() != 0 ? answer.cluster() : answer.status.server().configured_cluster_id();
+}
+
+absl::Status AddToRestore(const Survey::Answer& answer, RestorePlan* plan) {
+  if (answer.status.server().phase().empty()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("server ", answer.id(),
+                     " is too old for this command: upgrade it, or stop all servers and use `pando "
+                     "snapshot restore`"));
+  }
+  for (const auto& [id, other] : plan->servers) {
+    const bool is_double = id == answer.id() && other.status.server().storage_id() !=
+                                                    answer.status.server().storage_id();
+    if (!is_double && AreRelated(EnsembleOf(other), EnsembleOf(answer))) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the servers at ", other.address, " and ", answer.address,
+                     " belong to different ensembles: name only those of one in --endpoints"));
+  }
+  // An endpoint may be a load balancer, so a server's own address is preferred.
+  const bool is_own = answer.address == KnownServer(answer, answer.id()).addresses().client();
+  if (is_own || !plan->servers.contains(answer.id())) plan->servers[answer.id()] = answer;
+  plan->last_revision = std::max(plan->last_revision, answer.status.server().last_log_revision());
+  return absl::OkStatus();
+}
+
+bool IsVoterRow(const v1::MemberStatus& row) {
+  return row.id() != 0 && row.role() != v1::SERVER_ROLE_LEARNER;
+}
+
+// The newest log of the newest ensemble has today's members.
+bool KnowsMembersBetter(const Survey::Answer& a, const Survey::Answer& b) {
+  if (a.cluster() != b.cluster()) {
+    return b.cluster() == 0 ||
+           (a.cluster() != 0 &&
+            model::IsOrReplaces(model::ClusterId(a.cluster()), model::ClusterId(b.cluster())));
+  }
+  const auto rank = [](const Survey::Answer& one) {
+    const bool votes = one.cluster() != 0
+                           ? IsVoterRow(RowOf(one.status, one.id()))
+                           : KnownServer(one, one.id()).role() == v1::MEMBER_ROLE_VOTER;
+    return std::tuple(votes, one.status.server().last_log_term(),
+                      one.status.server().last_log_revision());
+  };
+  return rank(a) > rank(b);
+}
+
+// Without an ensemble, only the servers' flags name others, and may name hosts that are long gone.
+void AddListedServers(const std::vector<std::string>& endpoints, RestorePlan* plan,
+                      std::set<int64_t>* voters) {
+  for (const auto& [id, answer] : plan->servers) {
+    for (const v1::Member& other : answer.status.server().known_servers()) {
+      if (other.role() == v1::MEMBER_ROLE_VOTER) voters->insert(other.id());
+      if (plan->servers.contains(other.id()) || plan->silent.contains(other.id())) continue;
+      const std::string host = base::SplitHostPort(other.addresses().peer()).host;
+      const bool is_connected = other.storage_id() != 0;
+      if (is_connected || std::ranges::any_of(endpoints, [&](const std::string& endpoint) {
+            return base::SameHost(base::SplitHostPort(endpoint).host, host);
+          })) {
+        plan->silent.insert(other.id());
+        plan->left_out.erase(other.id());
+        plan->additional_members.push_back(other);
+      } else {
+        plan->left_out.insert(other.id());
+      }
+    }
+  }
+}
+
+absl::Status CheckSilentVoters(const RestorePlan& plan, const std::set<int64_t>& voters,
+                               const std::set<int64_t>& declared_lost) {
+  for (const int64_t id : declared_lost) {
+    if (!plan.servers.contains(id)) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("--lost names server ", id, ", but it is running"));
+  }
+  std::set<int64_t> unknown = voters;
+  std::erase_if(
+      unknown, [&](int64_t id) { return plan.servers.contains(id) || declared_lost.contains(id); });
+  if (2 * unknown.size() > voters.size()) {
+    return absl::FailedPreconditionError(
+        absl::StrCat("there is no answer from ", ServersText(unknown),
+                     ", which may still serve the old data: start every server, also on an empty "
+                     "disk, and check "
+                     "the network. If you are sure that they are down, add --lost ",
+                     absl::StrJoin(unknown, ",")));
+  }
+  const std::string& phase = plan.servers.at(plan.first).status.server().phase();
+  if (plan.cluster() != 0 || voters.size() > 1 || !declared_lost.empty() || phase == "empty" ||
+      phase == "restored") {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "server ", plan.first,
+      " waits for an ensemble whose other servers do not answer: start them, and "
+      "name them in --endpoints. If you are sure that they are down, name them in --lost"));
+}
+
+}  // namespace
+
+bool RestorePlan::HasSameServers(const RestorePlan& other) const {
+  const auto storage = [](const auto& server) {
+    return server.second.status.server().storage_id();
+  };
+  return cluster() == other.cluster() && silent == other.silent &&
+         std::ranges::equal(servers, other.servers, {}, storage, storage);
+}
+
+bool AreRelated(uint64_t a, uint64_t b) {
+  return a == 0 || b == 0 || a == b ||
+         model::IsRestoredFrom(model::ClusterId(a), model::ClusterId(b)) ||
+         model::IsRestoredFrom(model::ClusterId(b), model::ClusterId(a));
+}
+
+absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
+                                        const std::vector<std::string>& endpoints,
+                                        const std::set<int64_t>& declared_lost) {
+  RestorePlan plan;
+  for (const Survey::Answer& answer : survey.answers) {
+    if (answer.address.empty() || !IsMeant(survey, answer)) continue;
+    PANDO_RETURN_IF_ERROR(AddToRestore(answer, &plan));
+  }
+  if (plan.servers.empty()) return absl::UnavailableError("the servers have stopped answering");
+  Survey::Answer first = plan.servers.begin()->second;
+  for (const auto& [id, answer] : plan.servers) {
+    if (KnowsMembersBetter(answer, first)) first = answer;
+  }
+  plan.first = first.id();
+  const auto is_member = [&](int64_t id) {
+    return id == plan.first || RowOf(first.status, id).id() != 0;
+  };
+  // A server that was removed from the ensemble, or from one before it, stays out. One that serves
+  // has an ensemble of its own, which has to end.
+  std::erase_if(plan.servers, [&](const auto& server) {
+    const model::ClusterId own(server.second.cluster());
+    return !is_member(server.first) && !server.second.status.server().not_serving().empty() &&
+           own && model::IsOrReplaces(model::ClusterId(first.cluster()), own);
+  });
+  for (const auto& [id, answer] : plan.servers) {
+    if (!is_member(id)) plan.additional_members.push_back(KnownServer(answer, id));
+  }
+  std::set<int64_t> voters;
+  for (const v1::MemberStatus& row : first.status.members()) {
+    if (IsVoterRow(row)) voters.insert(row.id());
+    if (!plan.servers.contains(row.id())) plan.silent.insert(row.id());
+  }
+  if (voters.empty()) AddListedServers(endpoints, &plan, &voters);
+  PANDO_RETURN_IF_ERROR(CheckSilentVoters(plan, voters, declared_lost));
+  return plan;
+}
+
+}  // namespace pando::cli

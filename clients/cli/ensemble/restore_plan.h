@@ -1,0 +1,46 @@
+// This pure function decides which servers `pando restore` restores, and which gets the backup.
+#ifndef PANDO_CLIENTS_CLI_ENSEMBLE_RESTORE_PLAN_H_
+#define PANDO_CLIENTS_CLI_ENSEMBLE_RESTORE_PLAN_H_
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "absl/status/statusor.h"
+#include "cli/ensemble/survey.h"
+
+namespace pando::cli {
+
+struct RestorePlan {
+  // Returns 0 if no server belongs to an ensemble.
+  uint64_t cluster() const { return servers.at(first).cluster(); }
+  // Returns true if both plans restore the same data directories.
+  bool HasSameServers(const RestorePlan& other) const;
+
+  // These members have answered.
+  std::map<int64_t, Survey::Answer> servers;
+  // This one gets the backup.
+  int64_t first = 0;
+  // These servers become members although the first one does not have them as such.
+  std::vector<v1::Member> additional_members;
+  // These members do not answer.
+  std::set<int64_t> silent;
+  // These servers of --initial-cluster do not answer, and no endpoint names their hosts.
+  std::set<int64_t> left_out;
+  int64_t last_revision = 0;
+};
+
+// Returns true if the two ids are of one ensemble, before and after restores, or if one is 0.
+bool AreRelated(uint64_t a, uint64_t b);
+
+// Returns FAILED_PRECONDITION, with what to do instead, if the servers do not belong together, or
+// if those that do not answer could go on as an ensemble and are not in `declared_lost`.
+absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
+                                        const std::vector<std::string>& endpoints,
+                                        const std::set<int64_t>& declared_lost);
+
+}  // namespace pando::cli
+
+#endif  // PANDO_CLIENTS_CLI_ENSEMBLE_RESTORE_PLAN_H_
