@@ -57,7 +57,7 @@ extraEnv: []
 extraEnvFrom: []
 extraVolumes: []
 extraVolumeMounts: []
-# Further containers in the pod of each server. Its volume is named `data`. The init containers run before a restore.
+# Further containers in the pod of each server. Its volume is named `data`. The init containers also run before a restore from a path.
 sidecars: []
 initContainers: []
 

@@ -66,8 +66,7 @@ class Embedded(unittest.TestCase):
     def test_the_order_of_the_containers(self):
         pod, _ = pod_of(one(self.docs, "StatefulSet"))
         self.assertEqual([one["name"] for one in pod["initContainers"] + pod["containers"]],
-                         ["prepare", "restore-plan", "restore-download", "restore", "pandod",
-                          "shipper"])
+                         ["prepare", "pandod", "shipper"])
 
     def test_the_certificate_has_the_further_names(self):
         secret = one(documents(render({"tls": EMBEDDED["tls"]})), "Secret", "pando-tls")
@@ -149,10 +148,9 @@ class Refusals(unittest.TestCase):
     def test_a_restore_that_would_not_take_place(self):
         with cluster_with(claim("data-pando-2")) as flags:
             self.check({URL: "data-pando-2 exists", f"{URL},fullnameOverride=new": None}, *flags)
-        with cluster_with(claim("one"), claim("many", "ReadOnlyMany")) as flags:
-            self.check({"restore.from=pvc://one/file": "only one node",
-                        "restore.from=pvc://one/file,replicas=1,initialReplicas=1": None,
-                        "restore.from=pvc://many/file": None}, *flags)
+        with cluster_with(claim("one")) as flags:
+            self.check({"restore.from=pvc://one/file": None,
+                        f"{URL},image.tag=0.4.0": "needs an image of 0.5.0"}, *flags)
         restored = one(documents(helm("template", "pando", CHART, "--set", URL).stdout),
                        "StatefulSet")
         for ready, error in ((0, None), (3, "never replaces")):

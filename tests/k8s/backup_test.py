@@ -70,9 +70,11 @@ class Backups(unittest.TestCase):
             "s3": {"AWS_ACCESS_KEY_ID": object_storage.KEY.encode(),
                    "AWS_SECRET_ACCESS_KEY": object_storage.SECRET.encode()},
             "s3-ca": {"ca.crt": self.storage.ca}}
-        self.cluster.install(values)
+        status, output = self.cluster.install(values)
         if wait:
+            self.assertEqual(status, 0, output)
             self.cluster.wait_ready()
+        return status, output
 
     def pando(self, *words, pod="pando-1"):
         status, output, errors = self.cluster.pods[pod].execute("pando", "--linearizable", *words)
@@ -143,13 +145,12 @@ class Backups(unittest.TestCase):
         wait_until(lambda: not self.cluster.pods["pando-1"].ready, "there is no leader")
         del self.cluster.volumes["pando-3"]
         empty = self.cluster.create_pod("pando-3")
-        wait_until(empty.log, "its init containers end")
-        self.assertIn("server 1 is a member of an ensemble", empty.log(10**6))
+        wait_until(empty.log, "it starts")
         self.cluster.pods["pando-2"].let_run()
         self.cluster.wait_ready()
         self.assertEqual(self.pando("get", "/state", pod="pando-3"), "newer")
 
-    def test_a_file_or_a_url_is_restored_and_a_bad_one_starts_no_server(self):
+    def test_a_file_or_a_url_is_restored_and_a_bad_one_founds_nothing(self):
         self.install(ONE)
         self.pando("create", "/state", "saved")
         self.back_up({})
@@ -166,13 +167,11 @@ class Backups(unittest.TestCase):
                               (f"s3://{self.folder}", "there is no object"),
                               (url.split("?")[0], "403"), ("pvc://pando-backup/none", "none")):
             with self.subTest(source):
-                self.install(ONE | (S3 if source.startswith("s3") else {}) |
-                             {"restore.from": source}, wait=False)
-                pod = self.cluster.pods["pando-1"]
-                wait_until(pod.log, "its init containers end")
-                self.assertNotEqual(pod.init_status, 0)
-                self.assertIn(error, pod.log())
-                self.assertEqual(list(pod.volume.iterdir()), [])
+                values = ONE | (S3 if source.startswith("s3") else {}) | {"restore.from": source}
+                status, output = self.install(values, wait=False)
+                self.assertNotEqual(status, 0)
+                self.assertIn(error, output)
+                self.assertFalse(self.cluster.pods["pando-1"].ready)
 
         mounted = {"extraVolumes[0].name": "mine", "extraVolumeMounts[0].name": "mine",
                    "extraVolumes[0].persistentVolumeClaim.claimName": "pando-backup",

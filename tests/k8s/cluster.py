@@ -378,7 +378,7 @@ class Cluster:
     def install(self, values):
         self._scale(self._take(values, is_upgrade=False))
         for job in self.documents:
-            if job["kind"] != "Job" or "helm.sh/hook" in job["metadata"]["annotations"]:
+            if job["kind"] != "Job" or "helm.sh/hook" in job["metadata"].get("annotations", {}):
                 continue
             status, output = self.run_job(job["metadata"]["name"], job["spec"]["template"]["spec"],
                                           ANSWER_S)

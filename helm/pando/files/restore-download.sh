@@ -1,6 +1,5 @@
 # shellcheck shell=sh
-# Downloads $RESTORE_URL to $RESTORE_FILE if restore-plan.sh has asked for it.
-[ -e "$RESTORE_DIR/wanted" ] || exit 0
+# Downloads $RESTORE_URL to $RESTORE_FILE.
 case $RESTORE_URL in
   s3://*)
     object=:s3:${RESTORE_URL#s3://}

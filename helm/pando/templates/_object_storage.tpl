@@ -1,4 +1,4 @@
-{{/* What a container needs to run rclone. With `optional`, its pod starts even if the Secrets are gone. */}}
+{{/* What a container needs to run rclone. */}}
 {{- define "pando.rcloneContainer" -}}
 image: {{ (.Values.objectStorage).image | default "rclone/rclone:1.73.3" | quote }}
 {{ include "pando.smallContainer" . }}
@@ -24,7 +24,6 @@ image: {{ (.Values.objectStorage).image | default "rclone/rclone:1.73.3" | quote
     secretKeyRef:
       name: {{ $storage.existingSecret | quote }}
       key: AWS_{{ . }}
-      optional: {{ $.optional | default false }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -42,6 +41,5 @@ image: {{ (.Values.objectStorage).image | default "rclone/rclone:1.73.3" | quote
 - name: object-storage
   secret:
     secretName: {{ . | quote }}
-    optional: {{ $.optional | default false }}
 {{- end -}}
 {{- end -}}

@@ -85,7 +85,7 @@ spec:
       # preStop takes up to 20 s, and pandod up to 10 s to stop.
       terminationGracePeriodSeconds: 45
       securityContext: {{- include "pando.podSecurityContext" . | nindent 8 }}
-      {{- with concat (.Values.initContainers | default list) (include "pando.restoreContainers" . | fromYamlArray) }}
+      {{- with .Values.initContainers }}
       initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
       containers:
@@ -177,7 +177,7 @@ spec:
         {{- with .Values.sidecars }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with concat (include "pando.cliVolumes" . | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (include "pando.restoreVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
+      {{- with concat (include "pando.cliVolumes" . | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
       volumes: {{- toYaml . | nindent 8 }}
       {{- end }}
 {{- end }}

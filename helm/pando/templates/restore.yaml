@@ -1,0 +1,64 @@
+{{- $from := (.Values.restore).from -}}
+{{- $name := include "pando.fullname" . -}}
+{{- if and (include "pando.enabled" .) $from (not ((lookup "apps/v1" "StatefulSet" .Release.Namespace $name).status).readyReplicas) -}}
+{{- $claim := regexFind "^pvc://[^/]+" $from | trimPrefix "pvc://" -}}
+{{- $download := regexMatch "^(s3|https?)://" $from -}}
+{{- $file := $download | ternary "/var/lib/backup/backup.snapshot" (regexReplaceAll "^pvc://[^/]+" $from "/var/lib/backup") -}}
+# This job is not a hook, because `helm install --wait` would run that only after the servers are ready. A job cannot be changed, so
+# other values give it another name.
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: {{ $name }}-restore-{{ list .Values .Chart.Version .Release.Revision | toJson | sha256sum | trunc 5 }}
+  namespace: {{ .Release.Namespace | quote }}
+  labels: {{- include "pando.labels" . | nindent 4 }}
+spec:
+  template:
+    metadata:
+      labels: {{- include "pando.podLabels" (list . "restore") | nindent 8 }}
+    spec:
+      {{- include "pando.jobPod" . | nindent 6 }}
+      {{- if $download }}
+      initContainers:
+        - name: download
+          {{- include "pando.rcloneContainer" . | nindent 10 }}
+          {{- include "pando.shell" (list . "restore-download") | nindent 10 }}
+          env:
+            - {name: RESTORE_FILE, value: {{ $file }}}
+            - {name: RESTORE_URL, value: {{ include "pando.literal" $from }}}
+            {{- include "pando.rcloneEnv" . | nindent 12 }}
+          volumeMounts:
+            - {name: restore-source, mountPath: /var/lib/backup}
+            {{- include "pando.rcloneMounts" . | nindent 12 }}
+      {{- else if and (not $claim) .Values.initContainers }}
+      # One of these may fetch the file.
+      initContainers: {{- toYaml .Values.initContainers | nindent 8 }}
+      {{- end }}
+      containers:
+        - name: restore
+          {{- include "pando.jobContainer" . | nindent 10 }}
+          {{- include "pando.shell" (list . "restore") | nindent 10 }}
+          env:
+            - {name: RESTORE_FILE, value: {{ include "pando.literal" $file }}}
+            - {name: RESTORE_ABOVE, value: {{ .Values.restore.above | int64 | quote }}}
+            - name: PANDO_ENDPOINTS
+              value: {{ regexReplaceAll "[0-9]+=([^,]*):7401" (include "pando.initialCluster" .) "${1}:7400" | quote }}
+            {{- include "pando.cliEnv" . | nindent 12 }}
+          volumeMounts:
+            {{- if or $claim $download }}
+            - {name: restore-source, mountPath: /var/lib/backup, readOnly: true}
+            {{- else }}
+            {{- toYaml .Values.extraVolumeMounts | nindent 12 }}
+            {{- end }}
+            {{- include "pando.cliMounts" . | nindent 12 }}
+      volumes:
+        {{- if $claim }}
+        - {name: restore-source, persistentVolumeClaim: {claimName: {{ $claim | quote }}, readOnly: true}}
+        {{- else if $download }}
+        - {name: restore-source, emptyDir: {}}
+        {{- include "pando.rcloneVolumes" . | nindent 8 }}
+        {{- else }}
+        {{- toYaml (append (.Values.extraVolumes | default list) (dict "name" "data" "emptyDir" dict)) | nindent 8 }}
+        {{- end }}
+        {{- include "pando.cliVolumes" . | nindent 8 }}
+{{- end }}
