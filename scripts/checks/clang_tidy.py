@@ -15,7 +15,8 @@ import tempfile
 
 from checks.compile_commands import JOBS, ROOT, Unit, units
 
-ENTRY_POINT = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(")
+# A unit can have only one entry point, and the kernel's headers define the same names as libc's.
+STANDS_ALONE = re.compile(r"\bint (main|LLVMFuzzerTestOneInput)\(|#include <linux/tcp")
 COMPILER_ERROR = "[clang-diagnostic-error]"
 DIAGNOSTIC_START = re.compile(r"^(?=(?:/\S+:\d+:\d+: )?(?:error|warning): )", re.MULTILINE)
 PLACE = re.compile(r"^(/\S+):\d+:\d+: ", re.MULTILINE)
@@ -41,7 +42,7 @@ def unit_of(file: pathlib.Path, all_units: list[Unit]) -> Unit:
 def batch_of(file: pathlib.Path) -> tuple[str, ...]:
     """Files of one batch are tried as one unit. Each module has a namespace of its own."""
     parts = file.relative_to(ROOT).parts
-    if ENTRY_POINT.search(file.read_text()):
+    if STANDS_ALONE.search(file.read_text()):
         return parts
     is_test = file.stem.endswith(("_test", "_bench")) or "testing" in parts
     return ("tests" if is_test or "tests" in parts else "library",)

@@ -117,6 +117,7 @@ replica::Observer Server::Observe() {
   observer.on_flush = [this](const replica::Gauges& gauges) { Publish(gauges); };
   observer.on_peers = [this](const std::vector<replica::PeerGauges>& peers) {
     std::vector<admin::PeerProgress> progress;
+    progress.reserve(peers.size());
     for (const replica::PeerGauges& peer : peers) {
       progress.push_back({peer.id, peer.lag_entries, peer.health});
     }
@@ -162,14 +163,14 @@ replica::Observer Server::Observe() {
     if (const absl::Status marked = opened_.data_dir->Condemn(why); !marked.ok()) {
       base::Log(base::Severity::kError,
                 "cannot mark the data directory as diverged; do not start it again",
-                {{"error", std::string(marked.message())}});
+                {{"error", static_cast<std::string>(marked.message())}});
     }
   };
   observer.on_claimed = [this](model::ClusterId cluster) {
     if (const absl::Status marked = opened_.data_dir->RecordClaim(cluster); !marked.ok()) {
       base::Log(base::Severity::kError,
                 "cannot record that another ensemble claims this server; do not start it as it is",
-                {{"error", std::string(marked.message())}});
+                {{"error", static_cast<std::string>(marked.message())}});
     }
   };
   observer.on_restart = [this](const model::RestartCause& cause) { restart_.Request(cause); };

@@ -27,7 +27,7 @@ void AddAdminCredential(posix::PosixDisk* disk, frontend::AccessPolicy* access) 
       ReadOrCreateAdminCredential(disk, access->digest_algorithm);
   if (identity.ok()) return access->administrators.push_back({model::kAdmin, *identity});
   base::Log(base::Severity::kError, "the credential of --admin-credential cannot be used",
-            {{"error", std::string(identity.status().message())}});
+            {{"error", static_cast<std::string>(identity.status().message())}});
 }
 
 }  // namespace
@@ -57,8 +57,9 @@ absl::Status Server::StartSasl() {
   if (!config_.sasl.enabled()) return absl::OkStatus();
   absl::StatusOr<std::unique_ptr<sasl::Authenticator>> sasl =
       sasl::Authenticator::Start(config_.sasl);
-  if (sasl.ok()) sasl_ = *std::move(sasl);
-  return sasl.status();
+  if (!sasl.ok()) return sasl.status();
+  sasl_ = *std::move(sasl);
+  return absl::OkStatus();
 }
 
 void Server::Reload() {

@@ -24,15 +24,15 @@
 namespace pando::cli {
 namespace {
 
-struct Ancestry {
+struct TargetAncestors {
   std::string missing;  // the topmost ancestor that does not exist, or ""
   // This client's on the nearest existing ancestor, as far as it can tell.
   uint32_t permissions = model::kAllPermissions;
 };
 
-absl::StatusOr<Ancestry> ReadAncestry(Connection* connection, std::string_view top,
-                                      const TargetCaller& caller) {
-  Ancestry ancestry;
+absl::StatusOr<TargetAncestors> ReadAncestry(Connection* connection, std::string_view top,
+                                             const TargetCaller& caller) {
+  TargetAncestors ancestry;
   while (top != "/") {
     top = model::ParentPath(top);
     const absl::StatusOr<model::Acl> read = FetchAcl(connection, top);
@@ -65,7 +65,7 @@ absl::Status CheckWritable(const Connection& connection, const std::string& top)
   return absl::InvalidArgumentError("/zookeeper belongs to the servers: name another node");
 }
 
-absl::Status CheckPlace(const CopyPlan& plan, bool exists, const Ancestry& ancestry) {
+absl::Status CheckPlace(const CopyPlan& plan, bool exists, const TargetAncestors& ancestry) {
   if (plan.purpose == CopyPurpose::kCopy) return absl::OkStatus();
   const bool moves = plan.purpose == CopyPurpose::kMove;
   if (moves && exists)
@@ -214,7 +214,7 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
   const absl::StatusOr<Caller> fetched = FetchCaller(connection);
   if (!fetched.ok()) return fetched.status();
   const TargetCaller caller(fetched->identities);
-  const absl::StatusOr<Ancestry> ancestry = ReadAncestry(connection, plan->top, caller);
+  const absl::StatusOr<TargetAncestors> ancestry = ReadAncestry(connection, plan->top, caller);
   if (!ancestry.ok()) return ancestry.status();
   subtree::ReadOptions read = SourceReadOptions(plan->options);
   read.with_acl = read.may_be_missing = true;
@@ -234,7 +234,8 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
   if (plan->purpose == CopyPurpose::kMove) {
     if (plan->counts.failed > 0) return absl::OkStatus();
     PANDO_RETURN_IF_ERROR(PlanQuotaMoves(connection, plan));
-    const absl::StatusOr<Ancestry> of_source = ReadAncestry(connection, plan->source.top, caller);
+    const absl::StatusOr<TargetAncestors> of_source =
+        ReadAncestry(connection, plan->source.top, caller);
     if (!of_source.ok()) return of_source.status();
     PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
   }

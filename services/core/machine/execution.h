@@ -138,7 +138,7 @@ class Execution {
   // Counts the command's session for all these namespaces, or for none if one is full.
   model::Error Join(const std::vector<const model::Namespace*>& spaces);
 
-  // operations.cc: operations on nodes
+  // operations.cc, create.cc, set.cc, delete.cc and check.cc: operations on nodes
   model::Error Apply(const model::Create& create, model::OperationResult* result);
   model::Error Apply(const model::Set& set, model::OperationResult* result);
   model::Error Apply(const model::Delete& del, model::OperationResult* result);

@@ -67,7 +67,8 @@ absl::Status MoveData(io::Disk* disk, const std::string& from, const std::string
   if (!names.ok()) return names.status();
   const absl::StatusOr<std::vector<std::string>> moved = disk->List(to);
   if (!moved.ok()) return moved.status();
-  std::ranges::partition(*names, [](const std::string& name) { return name == kLogDir; });
+  std::partition(names->begin(), names->end(),
+                 [](const std::string& name) { return name == kLogDir; });
   for (const std::string& name : *names) {
     if (!MovesTo(to, name)) continue;
     const std::string path = from == "." ? name : absl::StrCat(from, "/", name);
