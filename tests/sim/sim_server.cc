@@ -249,7 +249,7 @@ void SimServer::Start() {
 
   SimStoreOptions store_options = options_.store;
   store_options.builder = [] { return std::make_shared<replica::MachineBuilder>(); };
-  // As in server/server.cc: the server died after it had installed a state.
+  // As in server/storage_wiring.cc: the server died after it had installed a state.
   store_options.snapshot_at_once = recovered.snapshot_revision + 1 < log.first_on_disk;
   process->store =
       std::make_unique<SimStore>(schedule_, base::Rng(rng_.Next()), std::move(store_options),

@@ -6,6 +6,7 @@
 #include "absl/strings/str_cat.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
+#include "cli/ensemble/comparison.h"
 #include "model/limit_kind.h"
 
 namespace pando::cli::doctor {
@@ -110,7 +111,9 @@ Findings CheckDamage(const Examination& examination) {
            "it if this repeats."});
     }
     // All servers of an ensemble that has yet to form wait for their places.
-    if (says.set_aside || (says.rejoining && examination.cluster != 0)) {
+    const bool forms =
+        examination.cluster == 0 || ServersInRestore(examination.survey).contains(says.id);
+    if (says.set_aside || (says.rejoining && !forms)) {
       findings.push_back(
           {Severity::kWarning,
            "repair-unfinished",

@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import tarfile
 
 import harness
 from harness.doctor import DoctorCase
@@ -96,6 +97,30 @@ class Restore(DoctorCase):
         self.refuses("it is running", self.backup, "--yes", "--lost=2")
         self.assert_served("ruined")
 
+    def test_a_backup_of_the_first_release_is_restored_while_upgrades_are_held(self):
+        with tarfile.open(harness.ROOT / "tests/promises/fixtures/format-1.tar.xz") as archive:
+            archive.extractall(self.folder / "first")
+        (backup,) = (self.folder / "first/backup").glob("*.snapshot")
+        self.refuses("ANOTHER ensemble", backup)
+        wipe(*self.servers)
+        for server in self.servers:
+            server.flags.append("--hold-upgrades=on")
+        self.spawn(*self.servers)
+        self.restore(backup)
+        self.assertIn("old", self.servers[2].pando("ls", "/app").stdout)
+
+    def test_a_full_disk_changes_nothing(self):
+        if shutil.disk_usage(self.folder).free >= 1 << 40:
+            self.skipTest("the disk has more free space than the largest --disk-reserve")
+        for server in self.servers:
+            server.stop()
+            server.flags.append("--disk-reserve=1TiB")
+        self.spawn(*self.servers)
+        harness.wait_until(lambda: "needs free space" in self.pando(
+            "restore", self.backup, "--yes", check=False).stderr, "the refusal")
+        self.assertEqual([folder for server in self.servers
+                          for folder in server.data_dir.glob("*recovery*")], [])
+
     def test_a_large_backup_comes_from_a_pipe_and_stays_out_of_the_audit_log(self):
         for number in range(5):
             (self.folder / "value").write_bytes(os.urandom(900_000))
@@ -151,7 +176,7 @@ class Restore(DoctorCase):
     def test_it_finishes_an_offline_restore_that_has_missed_a_server(self):
         self.restore_offline(*self.servers[:2])
         self.spawn(*self.servers[:2])
-        report = self.expect({"no-leader": []}, self.three, "members")
+        report = self.expect({"no-leader": []}, self.three, "members,damage")
         self.assertIn("pando restore", report.text("no-leader"))
         self.assertIn("would bring back", self.pando("recover-quorum", "--yes", check=False).stderr)
         self.restore(self.backup)
