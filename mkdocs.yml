@@ -31,7 +31,6 @@ nav:
       - Install: install.md
       - Tutorial: tutorial.md
       - Concepts: concepts.md
-      - FAQ: faq.md
   - Develop:
       - Clients: clients.md
       - Your language:
@@ -62,7 +61,6 @@ nav:
       - Operator's reference:
           - operations.md
           - kubernetes.md
-          - debian.md
           - security.md
           - acls.md
           - sasl.md

@@ -4,7 +4,7 @@ from typing import Any
 
 # Weights by the beginning of a page's path. Other pages have 1.
 WEIGHTS = {
-    ("faq", "production", "disaster-recovery"): 1.5,
+    ("production", "disaster-recovery"): 1.5,
     # These have long tables, in which nearly every word occurs.
     ("cli-reference", "configuration", "metrics"): 0.5,
     ("protos", "source/CHANGELOG", "source/CONTRIBUTING", "source/examples/"): 0.3,
