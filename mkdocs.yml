@@ -66,7 +66,6 @@ nav:
           - sasl.md
           - Security model: source/SECURITY.md
           - sharing.md
-          - upgrades.md
           - undo.md
           - backups.md
           - repair.md
