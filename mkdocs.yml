@@ -62,8 +62,6 @@ nav:
           - operations.md
           - kubernetes.md
           - security.md
-          - acls.md
-          - sasl.md
           - Security model: source/SECURITY.md
           - sharing.md
           - undo.md

@@ -116,7 +116,7 @@ tls:
     duration: 2160h
     renewBefore: 720h
 
-# Administrators of the ensemble (docs/acls.md). Without a Secret, everyone who can reach the client port
+# Administrators of the ensemble (docs/security.md). Without a Secret, everyone who can reach the client port
 # is an administrator. With a Secret and TLS, a new ensemble has a closed root, unless config.closed-root is off.
 admin:
   # Secret with two keys: `super-digest`, the USER:HASH of the superuser for pandod, and `credentials`, the
@@ -135,7 +135,7 @@ zookeeper:
   # With TLS, also keep 7403, for the clients of `pando add-app --password`.
   plaintext: false
 
-# SASL for ZooKeeper clients (docs/sasl.md). The servers follow changes of the Secrets without a restart.
+# SASL for ZooKeeper clients (docs/security.md). The servers follow changes of the Secrets without a restart.
 sasl:
   # Secret with the key `users`: one USER:PASSWORD on each line, or ZooKeeper's JAAS file.
   usersSecret: ""

@@ -15,7 +15,7 @@ ALERTS = CHART / "files/alerts.yaml"
 DASHBOARDS = sorted((CHART / "files/dashboards").glob("*.json"))
 # The pages that operators read when something is wrong.
 RUNBOOKS = [ROOT / "SECURITY.md", *(ROOT / f"docs/{name}.md" for name in
-            ("operations", "kubernetes", "security", "disaster-recovery", "backups", "acls",
+            ("operations", "kubernetes", "security", "disaster-recovery", "backups",
              "install", "repair", "production", "by-hand", "migration"))]
 WITH_CHART_VALUES = {"production.md", "disaster-recovery.md", "migration.md", "kubernetes.md",
                      "by-hand.md"}
