@@ -52,7 +52,6 @@ nav:
   - Coming from ZooKeeper:
       - migration.md
       - zookeeper.md
-      - zookeeper-settings.md
       - takeover.md
       - live-copy.md
   - Operate:
