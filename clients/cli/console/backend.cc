@@ -11,7 +11,7 @@ namespace pando::cli::console {
 namespace {
 
 constexpr size_t kIdleConnectionsMax = 16;
-// As a credential, it gives up the identities of the connection (docs/acls.md).
+// As a credential, it gives up the identities of the connection (docs/security.md).
 constexpr char kProxyMark[] = "proxy";
 
 // Returns true for version 0.1.0, which knows neither roots nor kProxyMark.

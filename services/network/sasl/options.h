@@ -1,4 +1,4 @@
-// Options of SASL: the flags --sasl-… (docs/sasl.md).
+// Options of SASL: the flags --sasl-… (docs/security.md).
 #ifndef PANDO_SASL_OPTIONS_H_
 #define PANDO_SASL_OPTIONS_H_
 
