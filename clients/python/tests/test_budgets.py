@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import subprocess
 import sys
 import threading
@@ -84,9 +85,13 @@ with pando.connect(sys.argv[1], session_timeout=10) as session:
 """
 
 
-def test_idle_session(ensemble: Ensemble) -> None:
-    command = [sys.executable, "-c", _IDLE, ",".join(ensemble.endpoints)]
-    wake_ups, busy = map(float, subprocess.check_output(command, timeout=60, text=True).split())
+def test_idle_session() -> None:
+    # On the shared ensemble, the sessions of earlier tests may expire meanwhile. Each new revision
+    # wakes the watch with its progress.
+    with contextlib.closing(Ensemble()) as ensemble:
+        ensemble.heal()
+        command = [sys.executable, "-c", _IDLE, ",".join(ensemble.endpoints)]
+        wake_ups, busy = map(float, subprocess.check_output(command, timeout=60, text=True).split())
     print(f"an idle session wakes up {wake_ups:.2f} times a second: {busy:.2%} of a processor")
     assert wake_ups < 1
     assert busy < 0.01
