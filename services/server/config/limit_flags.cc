@@ -66,7 +66,7 @@ std::vector<Flag> LimitFlags(Config& config) {
        "small volume"},
       {"store-interval", "DURATION",
        BindDuration(&config.store.interval, std::chrono::milliseconds(1), std::chrono::minutes(1)),
-       "Time between writes to the tree on disk; longer while large values keep coming. A restart "
+       "Time between writes to the tree on disk; longer while many rewrites keep coming. A restart "
        "applies later changes from the write-ahead log"},
       {"scrub-interval", "DURATION", BindDuration(&config.scrub_interval, base::Duration(0), kYear),
        "Pause between passes of the background check for damaged files in the data directory. 0: "

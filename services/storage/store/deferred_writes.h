@@ -1,22 +1,24 @@
 // DeferredWrites: the writes that the change log has, and that LevelDB has not got yet.
 //
 // LevelDB writes each value to its log, to a table, and again in compactions. The WAL is durable
-// already, so large values wait here, and those that are replaced meanwhile never reach LevelDB.
+// already, so values wait here, and those that are replaced meanwhile never reach LevelDB.
 //
 //   LevelDB's revision                       the change log's revision
 //          |  a  b  a  c  |  b  a  |  c  a  |       the windows, by the keys that they write
 //                            b        c  a          the writes that are held
 //
 // The price is memory for the held writes, and that a start after a crash loads all these entries
-// from the WAL. `replay_bytes_max` bounds both. Copies no value, and does no I/O. Store thread
-// only.
+// from the WAL. `replay_bytes_max` bounds both. Writes of large records are held as they are, and
+// the newest small records are copied into one write. Does no I/O. Store thread only.
 #ifndef PANDO_STORE_DEFERRED_WRITES_H_
 #define PANDO_STORE_DEFERRED_WRITES_H_
 
 #include <cstddef>
+#include <optional>
 #include <vector>
 
 #include "model/limits.h"
+#include "model/record.h"
 #include "store/backlog.h"
 
 namespace pando::store {
@@ -33,9 +35,11 @@ class DeferredWrites {
   // They go to LevelDB once they are no more than this fraction of the entries, because waiting
   // longer would save next to nothing.
   static constexpr size_t kPaidOffDivisor = 32;
-  // The entries need this many bytes for each record that they write. Small ones are slow to apply
-  // again, and cheap for the disk.
+  // A record counts with at least this size, because it takes time to apply again and to hold,
+  // however small it is.
   static constexpr size_t kBytesPerRecordMin = model::kKiB;
+  // Each window goes through all held records, so more of them would cost more than they save.
+  static constexpr size_t kHeldRecordsMax = 20'000;
 
   explicit DeferredWrites(size_t replay_bytes_max) : replay_bytes_max_(replay_bytes_max) {}
 
@@ -49,13 +53,18 @@ class DeferredWrites {
   bool empty() const { return held_.empty(); }
 
  private:
+  // Finds the newest value of each key. Returns the memory that holding them takes, or none if they
+  // are too many.
+  std::optional<size_t> FindNewest(const WindowWrites& window);
+
   const size_t replay_bytes_max_;
   WindowWrites held_;
-  // These are totals of all writes above LevelDB's revision, as of the last MergeInto.
+  // This is the total of all writes above LevelDB's revision, as of the last MergeInto.
   size_t replay_bytes_ = 0;
-  size_t records_ = 0;
-  // The indexes of the writes that Hold keeps of the merged window, in ascending order.
-  std::vector<size_t> needed_;
+  // Hold keeps these of the merged window: the writes with these indexes, in ascending order, and
+  // these records of the other writes.
+  std::vector<size_t> large_writes_;
+  std::vector<model::RecordView> small_records_;
 };
 
 }  // namespace pando::store

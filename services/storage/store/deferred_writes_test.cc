@@ -68,10 +68,41 @@ TEST_F(DeferredWritesTest, WritesOneOfManyVersions) {
 }
 
 TEST_F(DeferredWritesTest, ManySmallEntriesEndTheWait) {
-  ASSERT_TRUE(Add(Taking(kLargeBytes), kLargeBytes));
-  for (size_t i = 1; i < kLargeBytes / DeferredWrites::kBytesPerRecordMin; ++i)
-    ASSERT_TRUE(Add({}));
+  constexpr size_t kEntries = 100;
+  ASSERT_TRUE(
+      Add(Taking(kHeldBytesMax / 2), kReplayBytes - kEntries * DeferredWrites::kBytesPerRecordMin));
+  for (size_t i = 0; i < kEntries; ++i) ASSERT_TRUE(Add({}));
   EXPECT_FALSE(Add({}));
+}
+
+TEST_F(DeferredWritesTest, HoldsTheNewestOfManySmallRecords) {
+  base::Rng rng(1);
+  int deferred = 0;
+  for (int i = 0; i < 60; ++i) {
+    const bool is_large = rng.Chance(300);
+    std::vector<model::RecordWrite> records(is_large ? 20 : 2000);
+    for (model::RecordWrite& record : records) {
+      record.key = absl::StrCat(rng.Below(1500));
+      if (rng.Chance(100)) continue;
+      record.value = absl::StrCat(rng.Below(1000), std::string(is_large ? 5000 : 400, 'x'));
+    }
+    deferred += Add(std::move(records));
+  }
+  EXPECT_GT(deferred, 40);
+  EXPECT_LT(deferred, 58);
+}
+
+TEST_F(DeferredWritesTest, BoundsTheNumberOfHeldRecords) {
+  DeferredWrites deferred(kReplayBytesMax);
+  WindowWrites window;
+  const auto add = [&] {
+    ++revision_;
+    window.push_back(WriteOf(revision_, {{absl::StrCat(revision_), std::string(100, 'x')}}));
+  };
+  while (window.size() < DeferredWrites::kHeldRecordsMax) add();
+  EXPECT_TRUE(deferred.MergeInto(&window));
+  add();
+  EXPECT_FALSE(deferred.MergeInto(&window));
 }
 
 TEST_F(DeferredWritesTest, TreeGetsTheNewestValueOfEachKey) {

@@ -80,9 +80,14 @@ void StoreThread::Write(io::StoreWrite write) {
     CHECK(write.revision > written_);
     written_ = write.revision;
     due = windows_.empty();
-    if (due || windows_.back()->closed) windows_.push_back(std::make_shared<Window>());
+    if (due || windows_.back()->closed) {
+      // A window is about as long as the last one. To grow, it would be copied by the core.
+      windows_.emplace_back(std::make_shared<Window>())
+          ->writes.reserve(newest_window_writes_ * 3 / 2);
+    }
     Window& window = *windows_.back();
     window.writes.push_back(std::move(write));
+    newest_window_writes_ = window.writes.size();
     window.bytes += bytes;
     window.closed = window.bytes >= options_.window_bytes;
     due = due || window.closed;

@@ -7,7 +7,7 @@
 //
 // Writes are gathered into windows. A window is stored when `interval` has passed since the last
 // one or when it reaches `window_bytes`; only the last write of each key in it goes to
-// LevelDB. While large values keep coming, only the change log gets each window, and LevelDB gets
+// LevelDB. Under a heavy load of rewrites, only the change log gets each window, and LevelDB gets
 // many of them at once (deferred_writes.h).
 //
 // A scan causes everything written so far to be stored at once. If the disk is full, the
@@ -189,6 +189,7 @@ class StoreThread final : public io::Store {
   base::CondVar due_;
   // All but the last are closed: they have reached `window_bytes`, or scans read them.
   std::deque<std::shared_ptr<Window>> windows_ PANDO_GUARDED_BY(mutex_);
+  size_t newest_window_writes_ PANDO_GUARDED_BY(mutex_) = 0;
   model::Revision written_ PANDO_GUARDED_BY(mutex_);
   model::Revision wanted_ PANDO_GUARDED_BY(mutex_);  // Scans wait until this is readable.
   bool stopping_ PANDO_GUARDED_BY(mutex_) = false;
