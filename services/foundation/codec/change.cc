@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/prefetch.h"
 #include "base/wire.h"
 #include "codec/parts.h"
 
@@ -46,6 +47,8 @@ constexpr uint8_t kHasPreviousAcl = 0x08;
 constexpr uint8_t kNodeKindBits = 0x70;  // the NodeKind plus 1, or 0 if it is unknown
 constexpr int kNodeKindShift = 4;
 constexpr uint8_t kHasPrevious = 0x80;
+
+constexpr size_t kPrefetchedDataBytes = 192;
 
 // Revisions and times are written as distances from a nearby one, which are short. The arithmetic
 // wraps around, so any value can be written.
@@ -123,12 +126,17 @@ Tier TierOf(model::ChangeKind kind, std::string_view path, const model::Stat& st
   return is_rewrite || stat.ephemeral_owner ? Tier::kBusy : Tier::kOrdinary;
 }
 
-ShareUse& UseOf(model::NamespaceId space, Tier tier, ShareUses* uses) {
-  const auto place = std::partition_point(uses->begin(), uses->end(), [&](const ShareUse& use) {
+// Returns the place of this share and tier in `uses`, and whether it is there.
+auto FindUse(model::NamespaceId space, Tier tier, auto& uses) {
+  const auto place = std::partition_point(uses.begin(), uses.end(), [&](const ShareUse& use) {
     return use.space == space ? use.tier < tier : use.space < space;
   });
-  if (place != uses->end() && place->space == space && place->tier == tier) return *place;
-  return *uses->insert(place, ShareUse{.space = space, .tier = tier});
+  return std::pair(place, place != uses.end() && place->space == space && place->tier == tier);
+}
+
+ShareUse& UseOf(model::NamespaceId space, Tier tier, ShareUses* uses) {
+  const auto [place, found] = FindUse(space, tier, *uses);
+  return found ? *place : *uses->insert(place, ShareUse{.space = space, .tier = tier});
 }
 
 void CountChange(std::string_view path, model::Revision revision, size_t bytes, ShareUse* use) {
@@ -202,7 +210,7 @@ class ChangeDecoder {
     const model::Revision before = std::exchange(revision_, revision_ + reader_.Varint());
     if (revision_ <= before) reader_.Fail();
     time_ = ReadTimeAfter(&reader_, time_);
-    AddTime(time_, tally_);
+    if (tally_ != nullptr) AddTime(time_, tally_);
     if (!reader_.Bool()) return;
     identities_ = reader_.Bytes();
     Read(&reader_, &session_);
@@ -233,7 +241,9 @@ class ChangeDecoder {
     if (!reader_.ok()) return;
     const size_t before = std::exchange(uncounted_, BytesLeft());
     const Tier tier = TierOf(kind, path, stat, time_, previous ? &previous->mtime : nullptr);
-    CountChange(path, revision_, before - uncounted_, &UseOf(space, tier, &tally_->shares));
+    if (tally_ != nullptr) {
+      CountChange(path, revision_, before - uncounted_, &UseOf(space, tier, &tally_->shares));
+    }
     if (wanted_ && !wanted_(space, path, tier)) return;
     if (previous) previous->data = replaced;
     if (batch_ == nullptr) {
@@ -300,11 +310,18 @@ void AddUse(const ShareUse& use, ShareUses* uses) {
   sum.paths.Add(use.paths);
 }
 
-ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after,
-                          std::string* out) {
+ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after, std::string* out,
+                          const ShareUses& earlier) {
   // Changes take more room in memory than encoded, so `*out` rarely has to grow.
   size_t room = out->size();
-  for (const auto& batch : batches) room += batch->bytes();
+  for (const auto& batch : batches) {
+    room += batch->bytes();
+    // The changes have long left the processor's cache.
+    for (const model::Change& change : batch->changes) {
+      base::Prefetch(change.path.data(), 1);
+      if (const auto data = change.data.view()) base::Prefetch(data->data(), kPrefetchedDataBytes);
+    }
+  }
   out->reserve(room);
   base::Writer writer(out);
   AclNumbers acls;
@@ -329,8 +346,12 @@ ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after
     writer.Varint(batch->changes.size());
     for (const model::Change& change : batch->changes) {
       const Tier tier = WriteLoggedChange(&writer, *batch, change, logged_after, &acls);
-      CountChange(change.path, batch->revision, out->size() - counted,
-                  &UseOf(change.space, tier, &tally.shares));
+      ShareUse& use = UseOf(change.space, tier, &tally.shares);
+      if (use.bytes == 0) {
+        const auto [known, found] = FindUse(change.space, tier, earlier);
+        if (found) use.paths = known->paths;
+      }
+      CountChange(change.path, batch->revision, out->size() - counted, &use);
       counted = out->size();
     }
     before = batch.get();

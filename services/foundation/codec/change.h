@@ -64,11 +64,15 @@ struct LoggedAfter {
 // Appends format 3 to `*out`. Change::previous is left out if it is the data of a change of the
 // same share above `logged_after`, which cannot be of a lower tier. REQUIRES: the revisions
 // strictly increase, and no batch is empty.
-ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after, std::string* out);
+//
+// The paths of a share in the tally include those that it has in `earlier`. That is much faster
+// than finding their common prefixes anew.
+ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after, std::string* out,
+                          const ShareUses& earlier = {});
 // Reads format 2 or 3.
 // Appends the batches that have wanted changes, with only these; the others are not copied. The
-// tally counts all. Returns false if `bytes` is not a valid encoding; the results are then
-// unspecified.
+// tally counts all, and may be null. Returns false if `bytes` is not a valid encoding; the results
+// are then unspecified.
 bool DecodeChanges(std::string_view bytes, const ChangeFilter& wanted, ChangeBatches* batches,
                    ChangeTally* tally);
 

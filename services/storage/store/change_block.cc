@@ -79,11 +79,11 @@ bool DecodeSegmentHeader(std::string_view bytes, uint64_t sequence, SegmentHeade
 
 std::string EncodeBlock(uint64_t sequence, model::Revision after, model::Revision last,
                         const ChangeBatches& batches, codec::LoggedAfter logged_after,
-                        codec::ChangeTally* tally) {
+                        codec::ChangeTally* tally, const codec::ShareUses& earlier) {
   CHECK(after < last);
   // Encoding the body behind space reserved for the header avoids a copy.
   std::string block(kBlockHeaderBytes, '\0');
-  *tally = codec::EncodeChanges(batches, logged_after, &block);
+  *tally = codec::EncodeChanges(batches, logged_after, &block, earlier);
   const std::string_view body = std::string_view(block).substr(kBlockHeaderBytes);
   std::string header;
   base::Writer writer(&header);

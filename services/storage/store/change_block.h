@@ -53,11 +53,11 @@ struct BlockHeader {
 };
 bool DecodeBlockHeader(std::string_view bytes, uint64_t sequence, BlockHeader* header);
 
-// Returns a block, header and body. `logged_after` is as for codec::EncodeChanges. REQUIRES: the
-// batches' revisions strictly increase in (after, last].
+// Returns a block, header and body. `logged_after` and `earlier` are as for codec::EncodeChanges.
+// REQUIRES: the batches' revisions strictly increase in (after, last].
 std::string EncodeBlock(uint64_t sequence, model::Revision after, model::Revision last,
                         const ChangeBatches& batches, codec::LoggedAfter logged_after,
-                        codec::ChangeTally* tally);
+                        codec::ChangeTally* tally, const codec::ShareUses& earlier = {});
 // Appends the wanted changes to `*batches`. Returns false, and appends nothing, if the body does
 // not match `header` or these changes are out of order.
 bool DecodeBlockBody(std::string_view body, const SegmentHeader& segment, const BlockHeader& header,

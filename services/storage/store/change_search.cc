@@ -28,8 +28,7 @@ absl::StatusOr<ChangeBatches> ReadBlockAfter(SegmentReader* reader, model::Revis
     if (block.last > after) break;
   }
   ChangeBatches batches;
-  codec::ChangeTally tally;
-  PANDO_RETURN_IF_ERROR(reader->ReadBody(block, wanted, &batches, &tally));
+  PANDO_RETURN_IF_ERROR(reader->ReadBody(block, wanted, &batches));
   std::erase_if(batches, [after](const auto& batch) { return batch->revision <= after; });
   return batches;
 }

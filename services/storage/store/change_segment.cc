@@ -134,9 +134,8 @@ absl::Status CopyShares(io::Disk* disk, const std::string& dir, const Segment& f
     for (reader->Seek(spans[i]); reader->after() < end;) {
       BlockHeader block;
       ChangeBatches batches;
-      codec::ChangeTally tally;
       PANDO_RETURN_IF_ERROR(reader->ReadHeader(&block));
-      PANDO_RETURN_IF_ERROR(reader->ReadBody(block, wanted, &batches, &tally));
+      PANDO_RETURN_IF_ERROR(reader->ReadBody(block, wanted, &batches));
       PANDO_RETURN_IF_ERROR(to->Add(std::move(batches)));
     }
   }
@@ -186,9 +185,8 @@ absl::Status CheckOneSegment(io::Disk* disk, const std::string& dir, Segment seg
   while (reader->after() < last) {
     BlockHeader block;
     ChangeBatches batches;
-    codec::ChangeTally tally;
     PANDO_RETURN_IF_ERROR(reader->ReadHeader(&block));
-    PANDO_RETURN_IF_ERROR(reader->ReadBody(block, all, &batches, &tally));
+    PANDO_RETURN_IF_ERROR(reader->ReadBody(block, all, &batches));
   }
   if (!closed || segment.header.format == 1) return absl::OkStatus();
   const uint64_t blocks_end = reader->offset();
@@ -347,7 +345,7 @@ absl::Status WriteBlock(io::File* file, model::Revision last, const ChangeBatche
   CHECK(segment->header.format == kChangeLogFormat);
   codec::ChangeTally tally;
   const std::string block = EncodeBlock(segment->header.sequence, segment->summary.last, last,
-                                        batches, logged_after, &tally);
+                                        batches, logged_after, &tally, segment->summary.shares);
   PANDO_RETURN_IF_ERROR(file->WriteAt(segment->bytes, block));
   segment->AddBlock(last, block.size(), tally);
   return absl::OkStatus();

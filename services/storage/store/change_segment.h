@@ -53,7 +53,7 @@ class SegmentReader {
   [[nodiscard]] absl::Status ReadHeader(BlockHeader* block);
   // Appends the block's wanted changes to `*batches`.
   [[nodiscard]] absl::Status ReadBody(const BlockHeader& block, const codec::ChangeFilter& wanted,
-                                      ChangeBatches* batches, codec::ChangeTally* tally);
+                                      ChangeBatches* batches, codec::ChangeTally* tally = nullptr);
   void Skip(const BlockHeader& block);
 
   // Fills in the summary and the size of a closed segment of format 2 or 3. Leaves offset() at
