@@ -26,9 +26,8 @@ absl::Status StateWriter::Add(std::string_view key, std::string_view value) {
   // The empty key belongs to the mark and sorts before all others, so this rejects it too.
   if (key <= last_key_) return absl::DataLossError("the records of the snapshot are not sorted");
   last_key_ = key;
-  batch_.push_back({std::string(key), std::string(value)});
-  bytes_ += batch_.back().bytes();
-  return bytes_ < kBatchBytes ? absl::OkStatus() : WriteBatch(io::StateMark());
+  batch_.Add(key, value);
+  return batch_.bytes() < kBatchBytes ? absl::OkStatus() : WriteBatch(io::StateMark());
 }
 
 absl::StatusOr<State> StateWriter::Finish() {
@@ -39,13 +38,12 @@ absl::StatusOr<State> StateWriter::Finish() {
 absl::Status StateWriter::WriteBatch(const io::StateMark& mark) {
   const absl::StatusOr<uint64_t> free_bytes = disk_->FreeBytes();
   if (!free_bytes.ok()) return free_bytes.status();
-  if (*free_bytes < kCopiesMax * bytes_) {
+  if (*free_bytes < kCopiesMax * batch_.bytes()) {
     return absl::ResourceExhaustedError(
         "not enough free disk space for a copy of the tree, not counting --disk-reserve");
   }
   PANDO_RETURN_IF_ERROR(state_.tree->Build(batch_, mark));
-  batch_.clear();
-  bytes_ = 0;
+  batch_ = model::Delta();
   return absl::OkStatus();
 }
 

@@ -7,13 +7,12 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/status.h"
 #include "io/disk.h"
 #include "io/store.h"
+#include "model/delta.h"
 #include "model/ids.h"
-#include "model/record.h"
 #include "store/state.h"
 
 namespace pando::store {
@@ -39,8 +38,7 @@ class StateWriter {
   io::Disk* const disk_;
   const io::StateMark mark_;
   State state_;
-  std::vector<model::RecordWrite> batch_;
-  size_t bytes_ = 0;  // of `batch_`
+  model::Delta batch_;
   std::string last_key_;
 };
 

@@ -254,11 +254,10 @@ absl::Status TreeDb::Write(const std::vector<io::StoreWrite>& window) {
   return WriteBatch(&batch, io::StateMark{newest.revision, newest.term, newest.digest});
 }
 
-absl::Status TreeDb::Build(const std::vector<model::RecordWrite>& records,
-                           const io::StateMark& mark) {
+absl::Status TreeDb::Build(const model::Delta& records, const io::StateMark& mark) {
   PANDO_RETURN_IF_ERROR(Reopen());
   leveldb::WriteBatch batch;
-  for (const model::RecordWrite& record : records) Put({record.key, record.value}, &batch);
+  records.ForEach([&](const model::RecordView& record) { Put(record, &batch); });
   return WriteBatch(&batch, mark);
 }
 

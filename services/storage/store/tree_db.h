@@ -75,8 +75,7 @@ class TreeDb {
   // it is put off unless the disk has gained space. After any other error the process must stop.
   [[nodiscard]] absl::Status Write(const std::vector<io::StoreWrite>& window);
   // Writes records unchanged. For building a state that is not read until its mark is `mark`.
-  [[nodiscard]] absl::Status Build(const std::vector<model::RecordWrite>& records,
-                                   const io::StateMark& mark);
+  [[nodiscard]] absl::Status Build(const model::Delta& records, const io::StateMark& mark);
 
   // Rewrites all tables without the deleted records. If that fails, so does the next Write.
   // REQUIRES: the last Write succeeded.
