@@ -21,6 +21,8 @@ namespace {
 // memory goes into page faults. So large blocks share one arena, where each thread reuses what
 // another has freed, and that arena asks for huge pages.
 constexpr size_t kLargeBlockBytes = size_t{512} << 10;
+// That arena keeps its free memory long enough for the next large value to find it.
+constexpr ssize_t kLargeBlockDecayMs = 3000;
 
 const extent_hooks_t* DefaultHooks() {
   extent_hooks_t* hooks = nullptr;
@@ -49,6 +51,10 @@ int CreateArenaForLargeBlocks() {
   unsigned arena = 0;
   size_t size = sizeof arena;
   if (mallctl("arenas.create", &arena, &size, &chosen, sizeof(extent_hooks_t*)) != 0) return 0;
+  char name[sizeof "arena.4294967295.dirty_decay_ms"];
+  std::snprintf(name, sizeof name, "arena.%u.dirty_decay_ms", arena);
+  ssize_t decay_ms = kLargeBlockDecayMs;
+  mallctl(name, nullptr, nullptr, &decay_ms, sizeof decay_ms);
   return MALLOCX_ARENA(arena) | MALLOCX_TCACHE_NONE;
 }
 
