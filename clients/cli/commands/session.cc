@@ -36,7 +36,8 @@ absl::Status SessionLs(const Globals& globals) {
   if (!sessions.ok()) return sessions.status();
   auto clients = FetchSessionDetails(&connection);
   if (!clients.ok()) return clients.status();
-  absl::StatusOr<std::map<int64_t, v1::SessionActivity>> activity(absl::in_place);
+  absl::StatusOr<std::map<int64_t, v1::SessionActivity>> activity =
+      std::map<int64_t, v1::SessionActivity>();
   if (!clients->empty()) activity = FetchActivity(&connection);
   if (!activity.ok()) return activity.status();
 

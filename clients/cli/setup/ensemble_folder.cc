@@ -8,6 +8,7 @@
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
+#include "base/check.h"
 #include "base/status.h"
 #include "cli/ensemble/withdrawals.h"
 #include "cli/files/files.h"
@@ -174,7 +175,7 @@ void EnsembleFolder::PutWithdrawal(const v1::Withdrawal& withdrawal) {
   if (Covers(withdrawn.withdrawals(), withdrawal)) return;
   *withdrawn.add_withdrawals() = withdrawal;
   std::string text;
-  google::protobuf::TextFormat::PrintToString(withdrawn, &text);
+  CHECK(google::protobuf::TextFormat::PrintToString(withdrawn, &text));
   std::erase_if(changes, [](const FileChange& change) { return change.name == kWithdrawnFile; });
   Put(kWithdrawnFile, text);
 }

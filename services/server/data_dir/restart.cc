@@ -146,8 +146,9 @@ Restart::Restart(char* const* argv) : argv_(argv), started_(posix::Now()) {
   const char* const value = std::getenv(kRestartVariable);
   const std::vector<std::string> fields = absl::StrSplit(value != nullptr ? value : "", '\n');
   ::unsetenv(kRestartVariable);
+  std::string cause;
   if (fields.size() != kRestartFields || !absl::SimpleAtoi(fields[kRestarts], &restarts_) ||
-      !DecodeCause(absl::HexStringToBytes(fields[kCause]), &cause_)) {
+      !absl::Base64Unescape(fields[kCause], &cause) || !DecodeCause(cause, &cause_)) {
     inherited_ = absl::StrJoin(OpenDescriptors(), ",");
     return;
   }
@@ -210,7 +211,7 @@ void Restart::RunIfRequested() {
   ::prctl(PR_GET_NAME, name.data());
   std::string variable =
       absl::StrCat(kRestartVariable, "=", restarts, "\n", inherited_, "\n", *inputs, "\n",
-                   name.data(), "\n", absl::BytesToHexString(EncodeCause(cause)));
+                   name.data(), "\n", absl::Base64Escape(EncodeCause(cause)));
   // The variable is passed in a copy of the environment. setenv is not safe here, because other
   // threads may be reading the environment.
   std::vector<char*> variables = {variable.data()};

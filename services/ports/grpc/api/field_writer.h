@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/check.h"
 #include "base/rope.h"
 #include "base/wire.h"
 #include "model/names.h"
@@ -63,7 +64,7 @@ class FieldWriter {
     names.AppendEncoded(model::Protocol::kGrpc, encode, rope_);
   }
   void Message(int field, const google::protobuf::MessageLite& message) {
-    Nested(field, [&] { message.AppendToString(out_); });
+    Nested(field, [&] { CHECK(message.AppendToString(out_)); });
   }
   // Appends a nested message as the field `field`. `write` is called to append the fields of that
   // message, and the length before them is corrected afterwards.

@@ -87,7 +87,7 @@ class WatchQueue::Builder {
 
   Message Finish(model::Revision progress, model::Revision highest) {
     rest_.set_progress_revision(static_cast<int64_t>(progress.value()));
-    rest_.AppendToString(&copied_);
+    CHECK(rest_.AppendToString(&copied_));
     message_.slices.emplace_back(copied_);
     message_.revision = highest;
     message_.progress = progress;
