@@ -244,10 +244,11 @@ Serving::Outputs Server::ServingOutputs() {
     const auto address = [](bool listens, const Port& port) {
       return listens ? port.listen.ToString() : "none";
     };
+    const std::optional<Address> peer = PeerListenAddress(config_, facts_.started_with_peers);
     base::Log(base::Severity::kInfo, "serving",
               {{"client", ports.client.listen.ToString()},
                {"http", address(ports.listens_to_http, ports.http)},
-               {"peer", address(ports.listens_to_peers, ports.peer)},
+               {"peer", peer ? peer->ToString() : "none"},
                {"zookeeper", address(ports.listens_to_zookeeper, ports.zookeeper)},
                {"cluster", model::ClusterIdText(model::ClusterId(facts_.cluster.load()))},
                {"revision", facts_.applied.load()}});

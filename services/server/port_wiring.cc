@@ -88,7 +88,8 @@ absl::Status Server::StartHttp() {
          .damage = damage_.summary(),
          .disk_warning_bytes = facts_.disk_warning_bytes.load(),
          .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals),
-         .limit_hits = limit_hits_.Summarize()});
+         .limit_hits = limit_hits_.Summarize(),
+         .started_with_peers = facts_.started_with_peers});
   };
   absl::StatusOr<HttpPorts> http =
       StartHttpPorts(config_, std::move(options), std::bind_front(&Server::AnswerCommand, this));
@@ -221,6 +222,9 @@ absl::Status Server::ListenZooKeeper() {
 
 absl::Status Server::StartPeers() {
   peer::Options options = config_.peer;
+  if (const auto address = PeerListenAddress(config_, facts_.started_with_peers)) {
+    options.listen_address = address->ToString();
+  }
   options.connection_refusals = &peer_refusals_;
   options.connections_max = descriptors_.peer_connections_max;
   if (peer_tls_ != nullptr) options.tls = [this] { return peer_tls_->current(); };

@@ -68,6 +68,7 @@ class Server {
     std::atomic<uint64_t> cluster{0};
     std::atomic<uint64_t> term{0};
     std::atomic<uint64_t> applied{0};
+    std::atomic<bool> started_with_peers{false};
     std::atomic<uint64_t> disk_bytes{0};  // of the data dir, as of the last write of the store
     std::atomic<uint64_t> tree_bytes{UINT64_MAX};       // in memory; unknown before the first turn
     std::atomic<uint64_t> disk_warning_bytes{0};        // see DiskWarningBytes

@@ -54,8 +54,8 @@ absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
              {"log_revision", opened_.last_entry},
              {"nodes", opened_.recovered.machine->counts().nodes},
              {"elapsed_ms", took.count()}});
-  if (!config_.ports.listens_to_peers &&
-      opened_.recovered.machine->membership().members.size() > 1) {
+  facts_.started_with_peers = opened_.recovered.machine->membership().members.size() > 1;
+  if (facts_.started_with_peers && !PeerListenAddress(config_, /*has_peers=*/true)) {
     return absl::FailedPreconditionError(
         "this server has no peer port, but its ensemble has other members: give it --listen-peer "
         "with the address at which they reach it");

@@ -29,7 +29,6 @@ void CompleteModuleOptions(Config* config) {
 
   const Ports& ports = config->ports;
   api.listen_address = ports.client.listen.ToString();
-  if (ports.listens_to_peers) peer.listen_address = ports.peer.listen.ToString();
   if (ports.listens_to_zookeeper)
     zookeeper.plain.listen_address = ports.zookeeper.listen.ToString();
   if (ports.zookeeper_tls) zookeeper.secure = {ports.zookeeper_tls->ToString()};
@@ -164,6 +163,11 @@ migration::Surroundings RememberedSurroundings() {
   };
   here.host_name = base::Remember("host name", [&] { return here.host_name; }).value_or("");
   return here;
+}
+
+std::optional<Address> PeerListenAddress(const Config& config, bool has_peers) {
+  if (config.ports.listens_to_peers) return config.ports.peer.listen;
+  return has_peers && config.replaced ? config.replaced->listen_peer_if_joined : std::nullopt;
 }
 
 }  // namespace pando::server

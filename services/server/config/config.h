@@ -178,6 +178,10 @@ std::variant<Config, Exit> ParseConfig(
 // (base/remembered.h). A server that restarts itself thus gets the settings that it had.
 migration::Surroundings RememberedSurroundings();
 
+// Returns the address of the peer port, or none if it stays closed. `has_peers` says whether the
+// server's data names other members.
+std::optional<Address> PeerListenAddress(const Config& config, bool has_peers);
+
 }  // namespace pando::server
 
 #endif  // PANDO_CONFIG_CONFIG_H_

@@ -144,7 +144,7 @@ TEST(Config, ZooKeeperSessionsLastFourSecondsUnlessTheMaximumIsLess) {
 }
 
 TEST(Config, OnlyASingleServerDoesWithoutAPeerPort) {
-  EXPECT_EQ(Serve({"--listen-peer", "none"}).peer.listen_address, "");
+  EXPECT_FALSE(PeerListenAddress(Serve({"--listen-peer", "none"}), /*has_peers=*/true));
   EXPECT_THAT(Refusal({"--listen-peer", "none", "--join", "a:1"}), HasSubstr("single server"));
 }
 

@@ -124,6 +124,7 @@ absl::Status AddZooSettings(Settings* settings, Config* config) {
   PANDO_RETURN_IF_ERROR(CheckGivenId(settings->Of("id"), converted->replaced));
   DropAcceptedDifferences(*settings, &*converted);
   OpenElectionPortWithPeerPort(*settings, &converted->replaced);
+  if (!settings->Of("listen-peer").empty()) converted->replaced.listen_peer_if_joined.reset();
   // If the operator has given --advertise-peer, it replaces this server's peer address from
   // zoo.cfg. Otherwise a wildcard there stays, and the other servers later say which host it stands
   // for.

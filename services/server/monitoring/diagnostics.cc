@@ -89,9 +89,8 @@ Diagnostics::Diagnostics(const Config* config) : config_(*config) {
   };
   add("client", config_.ports.client.listen,
       required || (has_client_ca && !config_.tls_optional.client));
-  if (config_.ports.listens_to_peers) {
-    add("peer", config_.ports.peer.listen,
-        !config_.peer_tls.certificate.empty() && !config_.tls_optional.peer);
+  if (const auto peer = PeerListenAddress(config_, /*has_peers=*/true)) {
+    add("peer", *peer, !config_.peer_tls.certificate.empty() && !config_.tls_optional.peer);
   }
   if (config_.ports.listens_to_zookeeper)
     add("zookeeper", config_.ports.zookeeper.listen, required);
@@ -104,7 +103,9 @@ void Diagnostics::RecordSync(base::Duration taken) { syncs_.Record(posix::Now(),
 std::string Diagnostics::ToJson(const CurrentState& current) const {
   const model::ServerStatus& server = current.status.server;
   nlohmann::json ports = nlohmann::json::array();
+  const bool listens_to_peers = PeerListenAddress(config_, current.started_with_peers).has_value();
   for (const ListeningPort& port : ports_) {
+    if (!listens_to_peers && std::string_view(port.name) == "peer") continue;
     // The reach of a wildcard is looked up again, because it includes the addresses that the
     // machine has got since the start.
     const Reach reach = port.listen.is_wildcard() ? FindReach(port.listen) : port.reach_at_start;

@@ -43,6 +43,7 @@ class Diagnostics {
     uint64_t disk_warning_bytes = 0;
     uint64_t lost_write_refusals = 0;
     std::vector<LimitHits::Summary> limit_hits;
+    bool started_with_peers = false;
   };
 
   // `config` must outlive this object. The constructor resolves the host names that the server

@@ -70,6 +70,12 @@ class Growth(takeover_test.Case):
                                        check=False).returncode == 0, "three voters")
         first.stop()
         self.assert_serve_the_tree(*others)
+        # Release 0.3.0 needed no flag for this, so the unit of such a server may have none.
+        first.spawn()
+        self.assert_serve_the_tree(first)
+        self.assertIn('"name": "peer"', first.http("/diagnostics")[1])
+        first.stop()
+        self.assert_refuses(first, "give it --listen-peer", "--listen-peer=none")
         first.zoo_cfg.write_text(grown)
         first.replace()
         self.assert_serve_the_tree(first)

@@ -83,7 +83,11 @@ absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
   }
   base::Address listen = own.peer;
   if (draft->from.TakeFlag("quorumListenOnAllIPs")) listen.host = "0.0.0.0";
-  if (!draft->is_standalone) draft->Set("listen-peer", ForFamilyOf(&own, listen).ToString());
+  if (draft->is_standalone) {
+    draft->to.replaced.listen_peer_if_joined = ForFamilyOf(&own, listen);
+  } else {
+    draft->Set("listen-peer", ForFamilyOf(&own, listen).ToString());
+  }
   if (own.election && !draft->is_standalone) {
     draft->to.replaced.listen_election = ForFamilyOf(&own, {listen.host, own.election->port});
   }
@@ -152,6 +156,7 @@ absl::Status ConvertEnsemble(Draft* draft) {
   if (own == nullptr) {
     const int64_t id = draft->from.server().id;
     draft->Set("id", absl::StrCat(id >= 1 && id <= kServerIdMax ? id : 1));
+    draft->to.replaced.listen_peer_if_joined = {"127.0.0.1", kFirstPort + 1};
   } else {
     draft->Set("id", absl::StrCat(own->pando_id.value()));
     PANDO_RETURN_IF_ERROR(ConvertMembers(*own, draft));
@@ -170,8 +175,10 @@ void ConvertAddressFamily(Draft* draft) {
     if (!name.starts_with("listen-") || !address.ok() || !address->is_wildcard()) continue;
     value = base::Address{kAnyIpv4, address->port}.ToString();
   }
-  std::optional<base::Address>& election = draft->to.replaced.listen_election;
-  if (election && election->is_wildcard()) election->host = kAnyIpv4;
+  ReplacedServer& replaced = draft->to.replaced;
+  for (auto* address : {&replaced.listen_election, &replaced.listen_peer_if_joined}) {
+    if (*address && (*address)->is_wildcard()) (*address)->host = kAnyIpv4;
+  }
 }
 
 }  // namespace pando::migration
