@@ -101,9 +101,9 @@ class Runbook(unittest.TestCase):
 class Runbooks(unittest.TestCase):
     """The names in the operators' pages exist."""
 
-    def used(self, pattern):
+    def used(self, pattern, pages=RUNBOOKS):
         """Returns [(page, match of the pattern in its inline code)]."""
-        return [(page.name, name) for page in RUNBOOKS
+        return [(page.name, name) for page in pages
                 for code in re.findall(r"`([^`\n]+)`", page.read_text())
                 for name in re.findall(pattern, code)]
 
@@ -118,7 +118,8 @@ class Runbooks(unittest.TestCase):
                     yield file.read_text()
 
     def test_metrics_exist(self):
-        self.assert_known(self.used(METRIC), documented_metrics())
+        pages = [*RUNBOOKS, ROOT / "docs/limits.md", ROOT / "docs/performance.md"]
+        self.assert_known(self.used(METRIC, pages), documented_metrics())
 
     def test_flags_exist(self):
         page = (ROOT / "docs/configuration.md").read_text()
