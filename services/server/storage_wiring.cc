@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "codec/membership.h"
 #include "codec/record.h"
 #include "data_dir/scrubbed_files.h"
 #include "from_zookeeper/member_lines.h"
@@ -12,12 +13,28 @@
 #include "process/signals.h"
 #include "replica/machine_builder.h"
 #include "server/server.h"
+#include "store/set_aside.h"
 
 namespace pando::server {
 namespace {
 
 using admin::Counter;
 using admin::Timing;
+
+bool HasPeers(const Opened& opened) {
+  model::Membership membership = opened.recovered.machine->membership();
+  for (const model::Entry& entry : opened.recovered.raft.entries) {
+    if (membership.members.size() > 1) break;
+    model::Membership logged;
+    if (entry.kind == model::EntryKind::kMembership &&
+        codec::DecodeMembership(entry.payload, &logged)) {
+      membership = std::move(logged);
+    }
+  }
+  if (!membership.members.empty()) return membership.members.size() > 1;
+  // A server sets all its data aside only in order to get it back from others.
+  return !store::FindSetAside(opened.disk.get()).value_or(store::SetAside()).data.empty();
+}
 
 bool WaitForDisk(base::Duration duration) {
   NotifyStatus("waiting until the disk of the data directory can be read");
@@ -54,8 +71,9 @@ absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
              {"log_revision", opened_.last_entry},
              {"nodes", opened_.recovered.machine->counts().nodes},
              {"elapsed_ms", took.count()}});
-  facts_.started_with_peers = opened_.recovered.machine->membership().members.size() > 1;
-  if (facts_.started_with_peers && !PeerListenAddress(config_, /*has_peers=*/true)) {
+  facts_.started_with_peers = HasPeers(opened_);
+  if (opened_.recovered.machine->membership().members.size() > 1 &&
+      !PeerListenAddress(config_, /*has_peers=*/true)) {
     return absl::FailedPreconditionError(
         "this server has no peer port, but its ensemble has other members: give it --listen-peer "
         "with the address at which they reach it");
