@@ -77,6 +77,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::Open(io::Disk* disk, std::string dir, 
   std::deque<model::Entry> entries = std::move(replayed.entries);
   std::unique_ptr<Wal> wal(
       new Wal(disk, std::move(dir), std::move(options), rng, std::move(replayed)));
+  const bool is_nearly_full = disk->FreeBytes().value_or(0) < wal->options_.segment_bytes;
   PANDO_RETURN_IF_ERROR(wal->spares_.Clear());
   PANDO_RETURN_IF_ERROR(wal->marker_.Adopt());
   if (!wal->segments_.empty()) {
@@ -90,6 +91,7 @@ absl::StatusOr<std::unique_ptr<Wal>> Wal::Open(io::Disk* disk, std::string dir, 
     wal->file_bytes_ = *bytes;
   }
   PANDO_RETURN_IF_ERROR(wal->RaiseStartCount());
+  if (is_nearly_full) PANDO_RETURN_IF_ERROR(wal->KeepRoomForStarts());
   const std::optional<Position> reset = wal->options_.reset;
   if (reset && wal->previous().index < reset->index) {
     PANDO_RETURN_IF_ERROR(wal->Reset(reset->index, reset->term));
@@ -213,6 +215,20 @@ absl::Status Wal::RaiseStartCount() {
   batch_state_.start =
       std::max(batch_state_.start + 1, model::StartCount(options_.start_count_min));
   return CommitBatch();
+}
+
+// A start gets its room by deleting the spare, and a full disk gets no new one. So a segment that
+// grows takes some of that room for the next starts.
+absl::Status Wal::KeepRoomForStarts() {
+  constexpr uint64_t kRoomBytes = 256 * model::kKiB;
+  const Segment& segment = segments_.back();
+  const uint64_t size = std::max(file_bytes_, segment.bytes);
+  const uint64_t wanted = std::min(segment.bytes + kRoomBytes, options_.segment_bytes);
+  if (size >= wanted) return absl::OkStatus();
+  absl::Status status = io::WriteZeros(file_.get(), size, wanted);
+  if (status.ok()) file_bytes_ = wanted;
+  if (status.ok() || absl::IsResourceExhausted(status)) status = SyncFailed(file_->Sync());
+  return base::Annotate(status, PathOf(segment.name));
 }
 
 absl::Status Wal::AddFormation(const model::Formation& formation) {

@@ -164,6 +164,7 @@ class Wal {
 
   absl::Status CheckUsable() const;
   absl::Status RaiseStartCount();
+  absl::Status KeepRoomForStarts();
   absl::Status AddFormation(const model::Formation& formation);
   absl::Status AddEntries(std::span<const raft::EntryRef> entries);
   Position PositionBefore(model::Revision index) const;

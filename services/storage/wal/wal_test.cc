@@ -596,6 +596,16 @@ TEST_F(LargeEntriesTest, GetTheSpareOnAFullDisk) {
   EXPECT_EQ(SparesTakenBy(/*batches=*/1, /*blocks=*/100), 1);
 }
 
+TEST_F(LargeEntriesTest, LeaveRoomForSeveralStartsOnAFullDisk) {
+  ASSERT_EQ(SparesTakenBy(/*batches=*/60, /*blocks=*/100), 0);
+  const Position last = wal_->last();
+  for (int start = 0; start < 5; ++start) {
+    disk_->SetCapacity(disk_->used_bytes());
+    ASSERT_NO_FATAL_FAILURE(KillAndOpen());
+    EXPECT_EQ(wal_->last(), last);
+  }
+}
+
 TEST_F(WalTest, SwitchesFromGrowingSegmentToSpare) {
   Open();
   AppendBlocks(1, 1);
