@@ -601,7 +601,7 @@ TEST_F(LargeEntriesTest, LeaveRoomForSeveralStartsOnAFullDisk) {
   const Position last = wal_->last();
   for (int start = 0; start < 5; ++start) {
     disk_->SetCapacity(disk_->used_bytes());
-    ASSERT_NO_FATAL_FAILURE(KillAndOpen());
+    ASSERT_EQ(TryOpen(), absl::OkStatus());
     EXPECT_EQ(wal_->last(), last);
   }
 }
