@@ -2,14 +2,17 @@
 #define PANDO_BASE_PREFETCH_H_
 
 #include <cstddef>
+#include <cstdint>
 
 namespace pando::base {
 
-// Starts to load memory into the cache. It need not belong to the process.
+// Starts to load memory into the cache. It need not belong to the process, and `begin` may be null.
+// The addresses are computed as numbers, since a pointer must not leave its object.
 inline void Prefetch(const void* begin, size_t bytes) {
   constexpr size_t kCacheLineBytes = 64;
   for (size_t at = 0; at < bytes; at += kCacheLineBytes) {
-    __builtin_prefetch(static_cast<const char*>(begin) + at);
+    // NOLINTNEXTLINE(performance-no-int-to-ptr): nothing is read through this pointer.
+    __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(begin) + at));
   }
 }
 

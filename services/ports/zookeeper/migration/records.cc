@@ -6,6 +6,7 @@
 
 #include "acl/digest.h"
 #include "acl/session_password.h"
+#include "base/prefetch.h"
 #include "codec/move.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
@@ -16,12 +17,7 @@ namespace {
 constexpr auto kTtlMask = static_cast<uint64_t>(model::kTtlMsMax);
 
 constexpr size_t kPrefetchDistance = 4;  // in nodes
-
-// Asks for two cache lines.
-void Prefetch(const void* start) {
-  __builtin_prefetch(start);
-  __builtin_prefetch(static_cast<const char*>(start) + 64);
-}
+constexpr size_t kPrefetchedBytes = 128;
 
 model::Revision RevisionOf(Zxid zxid) { return model::Revision(static_cast<uint64_t>(zxid)); }
 
@@ -99,10 +95,10 @@ absl::Status Records::ForEach(const Visitor& visit) const {
   for (size_t i = 0; i < entries_.size(); ++i) {
     // The nodes lie all over the memory, and waiting for them would take most of the time.
     if (i + 2 * kPrefetchDistance < entries_.size()) {
-      Prefetch(entries_[i + 2 * kPrefetchDistance].node);
+      base::Prefetch(entries_[i + 2 * kPrefetchDistance].node, kPrefetchedBytes);
       const Entry& soon = entries_[i + kPrefetchDistance];
-      Prefetch(soon.name.data());
-      if (soon.node->data) Prefetch(soon.node->data->data());
+      base::Prefetch(soon.name.data(), kPrefetchedBytes);
+      if (soon.node->data) base::Prefetch(soon.node->data->data(), kPrefetchedBytes);
     }
     const Entry& entry = entries_[i];
     path.assign(entry.parent).append("/").append(entry.name);
