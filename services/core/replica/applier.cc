@@ -12,7 +12,6 @@
 #include "absl/strings/str_cat.h"
 #include "admission/demand.h"
 #include "base/check.h"
-#include "base/prefetch.h"
 #include "codec/command.h"
 #include "codec/membership.h"
 #include "model/limits.h"
@@ -25,7 +24,6 @@ namespace {
 constexpr uint64_t kMatchesPerCost = 256;
 
 constexpr size_t kReusedCommandBytesMax = 16 * model::kKiB;
-constexpr size_t kPrefetchedEntryBytesMax = 2 * model::kKiB;
 
 }  // namespace
 
@@ -65,12 +63,6 @@ raft::EntryRef Applier::TakeNextEntry() {
   raft::EntryRef entry = std::move(committed_.front());
   committed_.pop_front();
   committed_bytes_ -= entry->bytes();
-  // The next entries have left the processor's cache while the disks were syncing them.
-  if (committed_.size() > 1) {
-    base::Prefetch(committed_[1].get(), sizeof(model::Entry));
-    const std::string_view next = committed_[0]->payload;
-    base::Prefetch(next.data(), std::min(next.size(), kPrefetchedEntryBytesMax));
-  }
   return entry;
 }
 

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/prefetch.h"
 #include "base/wire.h"
 #include "codec/parts.h"
 
@@ -47,8 +46,6 @@ constexpr uint8_t kHasPreviousAcl = 0x08;
 constexpr uint8_t kNodeKindBits = 0x70;  // the NodeKind plus 1, or 0 if it is unknown
 constexpr int kNodeKindShift = 4;
 constexpr uint8_t kHasPrevious = 0x80;
-
-constexpr size_t kPrefetchedDataBytes = 192;
 
 // Revisions and times are written as distances from a nearby one, which are short. The arithmetic
 // wraps around, so any value can be written.
@@ -314,14 +311,7 @@ ChangeTally EncodeChanges(const ChangeBatches& batches, LoggedAfter logged_after
                           const ShareUses& earlier) {
   // Changes take more room in memory than encoded, so `*out` rarely has to grow.
   size_t room = out->size();
-  for (const auto& batch : batches) {
-    room += batch->bytes();
-    // The changes have long left the processor's cache.
-    for (const model::Change& change : batch->changes) {
-      base::Prefetch(change.path.data(), 1);
-      if (const auto data = change.data.view()) base::Prefetch(data->data(), kPrefetchedDataBytes);
-    }
-  }
+  for (const auto& batch : batches) room += batch->bytes();
   out->reserve(room);
   base::Writer writer(out);
   AclNumbers acls;
