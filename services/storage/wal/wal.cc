@@ -217,13 +217,13 @@ absl::Status Wal::RaiseStartCount() {
   return CommitBatch();
 }
 
-// A start gets its room by deleting the spare, and a full disk gets no new one. So a segment that
-// grows takes some of that room for the next starts.
+// A start gets its room by deleting the spare, and a full disk gets no new one. So the last segment
+// takes some of that room for the next starts, which may use it beyond the segment's size.
 absl::Status Wal::KeepRoomForStarts() {
   constexpr uint64_t kRoomBytes = 256 * model::kKiB;
   const Segment& segment = segments_.back();
   const uint64_t size = std::max(file_bytes_, segment.bytes);
-  const uint64_t wanted = std::min(segment.bytes + kRoomBytes, options_.segment_bytes);
+  const uint64_t wanted = segment.bytes + std::min(kRoomBytes, options_.segment_bytes);
   if (size >= wanted) return absl::OkStatus();
   absl::Status status = io::WriteZeros(file_.get(), size, wanted);
   if (status.ok()) file_bytes_ = wanted;
@@ -345,6 +345,7 @@ bool Wal::NeedsSegment() const {
   const uint64_t end = bytes + BatchBytes(body_bytes());
   if (bytes == 0) return false;
   if (!segments_.back().damage.empty()) return true;
+  if (batch_state_.start != state_.start && end <= file_bytes_) return false;
   return end > options_.segment_bytes ||
          (end > file_bytes_ && spares_.ready() && !PrefersGrowing());
 }

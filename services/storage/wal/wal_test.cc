@@ -606,6 +606,19 @@ TEST_F(LargeEntriesTest, LeaveRoomForSeveralStartsOnAFullDisk) {
   }
 }
 
+TEST_F(WalTest, LeavesRoomForSeveralStartsAtTheEndOfASegmentOnAFullDisk) {
+  options_.segment_bytes = 512 * kBlock;
+  Open();
+  AppendBlocks(1, 509);
+  Maintain();
+  ASSERT_EQ(Segments().size(), 1u);
+  for (int start = 0; start < 5; ++start) {
+    disk_->SetCapacity(disk_->used_bytes());
+    ASSERT_EQ(TryOpen(), absl::OkStatus());
+    EXPECT_EQ(wal_->last().index, model::Revision(1));
+  }
+}
+
 TEST_F(WalTest, SwitchesFromGrowingSegmentToSpare) {
   Open();
   AppendBlocks(1, 1);
