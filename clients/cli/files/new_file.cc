@@ -15,6 +15,8 @@
 namespace pando::cli {
 namespace {
 
+constexpr size_t kDirtyBytesMax = size_t{8} << 20;
+
 std::string FolderOf(const std::string& path) {
   const size_t slash = path.rfind('/');
   if (slash == std::string::npos) return ".";
@@ -60,7 +62,15 @@ NewFile::~NewFile() {
   if (!unfinished_.empty()) ::unlink(unfinished_.c_str());
 }
 
-absl::Status NewFile::Write(std::string_view bytes) { return WriteAll(fd_, path_, bytes); }
+absl::Status NewFile::Write(std::string_view bytes) {
+  PANDO_RETURN_IF_ERROR(WriteAll(fd_, path_, bytes));
+  dirty_bytes_ += bytes.size();
+  if (dirty_bytes_ < kDirtyBytesMax) return absl::OkStatus();
+  dirty_bytes_ = 0;
+  // The disk starts now, so that Finish has little to wait for. Finish also reports its errors.
+  ::sync_file_range(fd_, 0, 0, SYNC_FILE_RANGE_WRITE);
+  return absl::OkStatus();
+}
 
 absl::Status NewFile::StartAgain() {
   if (::ftruncate(fd_, 0) == 0 && ::lseek(fd_, 0, SEEK_SET) == 0) return absl::OkStatus();

@@ -2,6 +2,7 @@
 #ifndef PANDO_CLIENTS_CLI_FILES_NEW_FILE_H_
 #define PANDO_CLIENTS_CLI_FILES_NEW_FILE_H_
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -39,6 +40,7 @@ class NewFile {
   const std::string path_;
   std::string unfinished_;  // empty while the file has no name
   int fd_;
+  size_t dirty_bytes_ = 0;  // that the disk has not been asked to write yet
 };
 
 }  // namespace pando::cli
