@@ -27,24 +27,30 @@ absl::Status StateWriter::Add(std::string_view key, std::string_view value) {
   if (key <= last_key_) return absl::DataLossError("the records of the snapshot are not sorted");
   last_key_ = key;
   batch_.Add(key, value);
-  return batch_.bytes() < kBatchBytes ? absl::OkStatus() : WriteBatch(io::StateMark());
+  if (batch_.bytes() < kBatchBytes) return absl::OkStatus();
+  PANDO_RETURN_IF_ERROR(AwaitWrite());
+  write_ = std::async(std::launch::async, [this, batch = std::exchange(batch_, model::Delta())] {
+    return WriteBatch(batch, io::StateMark());
+  });
+  return absl::OkStatus();
 }
 
 absl::StatusOr<State> StateWriter::Finish() {
-  PANDO_RETURN_IF_ERROR(WriteBatch(mark_));
+  PANDO_RETURN_IF_ERROR(AwaitWrite());
+  PANDO_RETURN_IF_ERROR(WriteBatch(batch_, mark_));
   return std::move(state_);
 }
 
-absl::Status StateWriter::WriteBatch(const io::StateMark& mark) {
+absl::Status StateWriter::AwaitWrite() { return write_.valid() ? write_.get() : absl::OkStatus(); }
+
+absl::Status StateWriter::WriteBatch(const model::Delta& batch, const io::StateMark& mark) {
   const absl::StatusOr<uint64_t> free_bytes = disk_->FreeBytes();
   if (!free_bytes.ok()) return free_bytes.status();
-  if (*free_bytes < kCopiesMax * batch_.bytes()) {
+  if (*free_bytes < kCopiesMax * batch.bytes()) {
     return absl::ResourceExhaustedError(
         "not enough free disk space for a copy of the tree, not counting --disk-reserve");
   }
-  PANDO_RETURN_IF_ERROR(state_.tree->Build(batch_, mark));
-  batch_ = model::Delta();
-  return absl::OkStatus();
+  return state_.tree->Build(batch, mark);
 }
 
 }  // namespace pando::store
