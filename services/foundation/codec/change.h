@@ -55,7 +55,8 @@ using ChangeFilter =
 inline constexpr size_t kShortLivedBytesMin = size_t{16} << 10;
 inline constexpr int64_t kShortLivedMsMax = 10'000;
 
-// The values that were written above these revisions are in the log, where a reader can find them.
+// The values that were written above these revisions are not repeated, because a reader finds them
+// in an earlier change of the log.
 struct LoggedAfter {
   model::Revision all;
   model::Revision short_lived = all;

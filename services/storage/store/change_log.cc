@@ -16,30 +16,13 @@ namespace {
 
 // Each segment holds about a sixteenth of the log, by size and by age.
 constexpr int64_t kSegmentsAim = 16;
+// A full log with one share keeps this fraction for its newest changes (change_shares.h).
+constexpr uint64_t kNewestChangesDivisor = 4;
 
 uint64_t BytesOfSegments(const Segments& segments) {
   uint64_t bytes = 0;
   for (const auto& segment : segments) bytes += segment->bytes;
   return bytes;
-}
-
-// Returns the revision above which the changes are in the newer half of the room that the log has
-// for busy nodes. That room excludes the segments up to `lost`, which hold what outlasts them.
-// A value in this half stays about half as long as a second copy of it would, or longer.
-model::Revision NewerHalfAfter(const Segments& closed, const Segment& newest, model::Revision lost,
-                               uint64_t room) {
-  auto first = closed.begin();
-  for (; first != closed.end() && (*first)->header.after < lost; ++first) {
-    room -= std::min(room, (*first)->bytes);
-  }
-  model::Revision after = newest.header.after;
-  uint64_t bytes = newest.bytes;
-  for (auto next = closed.end(); next != first && bytes < room / 2;) {
-    const Segment& segment = **--next;
-    after = segment.header.after;
-    bytes += segment.bytes;
-  }
-  return after;
 }
 
 // Completes a segment from ListSegments that ends at revision `last`. Only the blocks of the newest
@@ -269,10 +252,15 @@ absl::Status ChangeLog::AppendBlock(model::Revision last, const ChangeBatches& b
                                 IsOld(newest->header.created, kSegmentsAim)))) {
     PANDO_RETURN_IF_ERROR(StartSegment(closed, newest));
   }
-  const uint64_t room = bytes_max_ + (lagging_tree_ ? segment_bytes() : 0);
-  const codec::LoggedAfter logged_after{
-      .all = newest->header.after,
-      .short_lived = NewerHalfAfter(*closed, *newest, oldest() - 1, room)};
+  // A change outlasts the short-lived value that it replaces by only a few seconds, so a second
+  // copy would hardly extend the time for an undo. It is needed only if the block is so large that
+  // it would itself push the first copy out of the log.
+  uint64_t bytes_with_replaced = 0;
+  for (const auto& batch : batches) bytes_with_replaced += batch->bytes();
+  codec::LoggedAfter logged_after{.all = newest->header.after};
+  if (bytes_with_replaced <= bytes_max_ / kNewestChangesDivisor) {
+    logged_after.short_lived = std::min(kept()->after, logged_after.all);
+  }
   return WriteBlock(file_.get(), last, batches, logged_after, newest);
 }
 

@@ -189,6 +189,7 @@ class ReplacedValueTest : public ChangeSharesTest {
     int64_t lived_ms = codec::kShortLivedMsMax;
     int kilobytes_ago = 20;  // A segment has 16.
     int64_t version = 100;
+    model::Revision written = {};  // The default is that of a change in the log.
   };
   // Returns whether the log repeats the value that a set replaces.
   bool Repeats(const Replaced& replaced) {
@@ -199,9 +200,11 @@ class ReplacedValueTest : public ChangeSharesTest {
     change.kind = model::ChangeKind::kDataChanged;
     change.stat.version = replaced.version;
     change.stat.mtime = {replaced.lived_ms};
-    change.previous = {model::SharedBytes(std::string(replaced.bytes, 'x')), written, {}};
+    change.previous = {model::SharedBytes(std::string(replaced.bytes, 'x')),
+                       replaced.written ? replaced.written : written,
+                       {}};
     EXPECT_TRUE(log_->Append({{.revision = R(stored_), .changes = batch}}).ok());
-    return AllChanges().at(R(stored_)).previous.has_value();
+    return log_->Read(R(stored_), SIZE_MAX).batches.at(0)->changes.at(0).previous.has_value();
   }
 };
 
@@ -212,13 +215,24 @@ TEST_F(ReplacedValueTest, IsLoggedOnceOnlyIfItIsLargeShortLivedAndBusy) {
   EXPECT_TRUE(Repeats({.version = 2}));
 }
 
-TEST_F(ReplacedValueTest, IsRepeatedIfTheLogWillSoonDropIt) {
-  EXPECT_FALSE(Repeats({.kilobytes_ago = 100}));
-  EXPECT_TRUE(Repeats({.kilobytes_ago = 150}));
+TEST_F(ReplacedValueTest, IsLoggedOnceAlsoIfOtherChangesHaveFilledTheLog) {
   for (int i = 0; i < 120; ++i) WriteTier(codec::Tier::kDeletion, "/gone", 1000);
   for (int i = 0; i < 300; ++i) WriteTier(codec::Tier::kBusy, "/state", 1000);
-  EXPECT_TRUE(Repeats({.kilobytes_ago = 100})) << "the deletions have taken half of the room";
-  EXPECT_FALSE(Repeats({}));
+  EXPECT_FALSE(Repeats({.kilobytes_ago = 100}));
+}
+
+TEST_F(ReplacedValueTest, IsRepeatedIfItsSuccessorWouldPushItOutOfTheLog) {
+  EXPECT_FALSE(Repeats({.bytes = options_.bytes_max / 5}));
+  EXPECT_TRUE(Repeats({.bytes = options_.bytes_max / 4}));
+}
+
+TEST_F(ReplacedValueTest, IsRepeatedIfItIsOlderThanTheLog) {
+  log_.reset();
+  ASSERT_TRUE(disk_.DeleteTree("changes").ok());
+  stored_ = 50;
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_TRUE(Repeats({.written = R(50)}));
+  EXPECT_FALSE(Repeats({.written = R(51)}));
 }
 
 TEST_F(ChangeSharesTest, DeletionsOfHalfTheLogOutlastABusyNode) {
