@@ -6,6 +6,7 @@
 #include <pthread.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstring>
 #include <deque>
 #include <string>
@@ -157,10 +158,13 @@ class EnvRandomAccessFile final : public leveldb::RandomAccessFile {
 // of the process, and nothing here relies on bytes that were not synced.
 class EnvWritableFile final : public leveldb::WritableFile {
  public:
-  EnvWritableFile(std::string path, std::unique_ptr<io::File> file, io::Disk* disk, Errors* errors)
-      : path_(std::move(path)), file_(std::move(file)), disk_(disk), errors_(errors) {}
+  // Appends are dropped while `*drop` is set. It may be null.
+  EnvWritableFile(std::string path, std::unique_ptr<io::File> file, io::Disk* disk, Errors* errors,
+                  const std::atomic<bool>* drop)
+      : path_(std::move(path)), file_(std::move(file)), disk_(disk), errors_(errors), drop_(drop) {}
 
   leveldb::Status Append(const leveldb::Slice& bytes) override {
+    if (drop_ != nullptr && *drop_) return leveldb::Status::OK();
     buffer_.append(bytes.data(), bytes.size());
     return buffer_.size() < kWriteBufferBytes ? leveldb::Status::OK() : WriteBuffer();
   }
@@ -202,6 +206,7 @@ class EnvWritableFile final : public leveldb::WritableFile {
   std::unique_ptr<io::File> file_;
   io::Disk* const disk_;
   Errors* const errors_;
+  const std::atomic<bool>* const drop_;
   std::string buffer_;
   uint64_t offset_ = 0;
   bool named_ = false;
@@ -257,7 +262,8 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     }
     absl::StatusOr<std::unique_ptr<io::File>> file = disk_->Open(path, io::OpenMode::kCreate);
     if (!file.ok()) return errors_.Translate(file.status(), path);
-    *result = new EnvWritableFile(path, *std::move(file), disk_, &errors_);
+    *result = new EnvWritableFile(path, *std::move(file), disk_, &errors_,
+                                  path.ends_with(".log") ? &drop_log_records_ : nullptr);
     return leveldb::Status::OK();
   }
   leveldb::Status NewAppendableFile(const std::string& path, leveldb::WritableFile**) override {
@@ -327,6 +333,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
     scheduled_.NotifyOne();
   }
 
+  void DropLogRecords(bool drop) { drop_log_records_ = drop; }
   Errors* errors() { return &errors_; }
   leveldb::Logger* logger() { return &logger_; }
   base::Mutex* compacting() { return &compacting_; }
@@ -351,6 +358,7 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
   io::Disk* const disk_;
   Errors errors_;
   SilentLogger logger_;
+  std::atomic<bool> drop_log_records_ = false;
   base::Mutex compacting_;
   base::Mutex mutex_;
   base::CondVar scheduled_;
@@ -371,6 +379,7 @@ leveldb::Env* DiskEnv::env() { return impl_.get(); }
 leveldb::Logger* DiskEnv::logger() { return impl_->logger(); }
 base::Mutex* DiskEnv::compacting() { return impl_->compacting(); }
 void DiskEnv::PauseCompactions(bool paused) { impl_->Pause(paused); }
+void DiskEnv::DropLogRecords(bool drop) { impl_->DropLogRecords(drop); }
 absl::Status DiskEnv::last_error() const { return impl_->errors()->first(); }
 void DiskEnv::ClearError() { impl_->errors()->Clear(); }
 

@@ -49,6 +49,10 @@ class DiskEnv {
   // for the compaction that it has scheduled.
   void PauseCompactions(bool paused);
 
+  // While set, what LevelDB appends to its log is dropped. REQUIRES: LevelDB starts a new log
+  // before it is unset, or takes no further write, because the old log would have a gap.
+  void DropLogRecords(bool drop);
+
   // The first disk error since ClearError(), with the file's name; OK if there was none. NOT_FOUND
   // does not count as an error.
   absl::Status last_error() const;

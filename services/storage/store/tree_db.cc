@@ -101,6 +101,26 @@ void Put(const model::RecordView& write, leveldb::WriteBatch* batch) {
   }
 }
 
+leveldb::Status WriteToLog(leveldb::DB* db, leveldb::WriteBatch* batch) {
+  leveldb::WriteOptions synced;
+  synced.sync = true;
+  return db->Write(synced, batch);
+}
+
+// Makes `batch` durable in a table, without a copy in LevelDB's log. That is atomic, because a
+// batch never spans two write buffers, and each buffer becomes one table. After an error, `db` must
+// be reopened before its next write.
+leveldb::Status WriteToTable(leveldb::DB* db, DiskEnv* env, leveldb::WriteBatch* batch) {
+  env->DropLogRecords(true);
+  leveldb::Status status = db->Write({}, batch);
+  // A null batch makes LevelDB wait until the buffer before is in a synced table, and then begin a
+  // new buffer and a new log. So the first one closes the batch's buffer, and the second one waits.
+  if (status.ok()) status = db->Write({}, nullptr);
+  if (status.ok()) status = db->Write({}, nullptr);
+  env->DropLogRecords(false);
+  return status;
+}
+
 bool IsTable(std::string_view name) { return name.ends_with(".ldb") || name.ends_with(".sst"); }
 
 // Reads the whole table at `path`, index and blocks, and verifies all checksums.
@@ -267,9 +287,10 @@ absl::Status TreeDb::WriteBatch(leveldb::WriteBatch* batch, const io::StateMark&
   const bool builds =
       mark == io::StateMark() && batch->ApproximateSize() > leveldb::WriteBatch().ApproximateSize();
   if (!builds) batch->Put(ToSlice(kMarkKey), EncodeMark(mark));
-  leveldb::WriteOptions synced;
-  synced.sync = true;
-  const leveldb::Status status = db_->Write(synced, batch);
+  // A batch that fills the write buffer becomes a table in any case, which makes its log obsolete.
+  const leveldb::Status status = batch->ApproximateSize() >= options_.write_buffer_bytes
+                                     ? WriteToTable(db_.get(), env_.get(), batch)
+                                     : WriteToLog(db_.get(), batch);
   if (!status.ok()) {
     NoteFailure(ConvertError(status.ToString(), IsDamage(status)));
     // Views go on reading. Their errors must not be taken for this one.

@@ -2,7 +2,8 @@
 //
 // Every batch is synced: after a power loss, unsynced LevelDB writes are not necessarily a prefix
 // (google/leveldb issue 193). Every batch also writes the mark, a record with the empty key that
-// holds the state's revision. No other record has that key.
+// holds the state's revision. No other record has that key. A batch that fills LevelDB's write
+// buffer goes straight to a table, so that the disk gets it once instead of twice.
 //
 // The records stay readable while the disk is full. LevelDB takes no write after a failed one until
 // it is reopened, and opening it writes files. If they do not fit, it is opened read-only, with

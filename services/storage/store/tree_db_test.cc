@@ -267,6 +267,60 @@ TEST_F(TreeDbTest, PowerCutNeverTearsManifest) {
   }
 }
 
+TEST_F(TreeDbTest, BatchThatFillsTheWriteBufferIsWrittenOnce) {
+  options_.write_buffer_bytes = 64 << 10;
+  ASSERT_TRUE(Reopen().ok());
+  const uint64_t before = disk_.written_bytes();
+  ASSERT_TRUE(Write(1, {{"a", std::string(500'000, 'x')}}).ok());
+  ASSERT_TRUE(Write(2, {{"b", "2"}}).ok());
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_LT(disk_.written_bytes() - before, 510'000U);
+  EXPECT_EQ(*Load(), expected_);
+}
+
+TEST_F(TreeDbTest, PowerCutKeepsEveryWrittenBatchWholeWhateverItsSize) {
+  options_.write_buffer_bytes = 64 << 10;
+  for (uint64_t seed = 1; seed <= 150; ++seed) {
+    SCOPED_TRACE(seed);
+    base::Rng rng(seed);
+    ASSERT_TRUE(Reopen().ok());
+    ASSERT_TRUE(disk_.SyncDir(".").ok());
+    disk_.CutAfter(seed);
+    uint64_t revision = tree_->mark().revision.value();
+    Records written;
+    absl::Status status;
+    while (status.ok()) {
+      written = expected_;
+      const std::string value(rng.Chance(500) ? 40'000 : 100, static_cast<char>(++revision));
+      status = Write(revision, {{absl::StrCat("a", rng.Below(3)), value}, {"b", value}});
+    }
+    tree_.reset();
+    ASSERT_TRUE(disk_.cut()) << status;
+    disk_.LosePower(rng.Next());
+    ASSERT_TRUE(Reopen().ok());
+    if (tree_->mark().revision != R(revision)) {
+      ASSERT_EQ(tree_->mark().revision, R(revision - 1));
+      expected_ = written;
+    }
+    ASSERT_TRUE(*Load() == expected_);
+  }
+}
+
+TEST_F(TreeDbTest, LargeBatchIsWrittenAgainIfItsTableDidNotFit) {
+  options_.write_buffer_bytes = 64 << 10;
+  ASSERT_TRUE(Reopen().ok());
+  ASSERT_TRUE(Write(1, {{"a", "1"}}).ok());
+  const std::string large(100'000, 'x');
+  disk_.FailNextSync(".ldb");
+  EXPECT_TRUE(absl::IsResourceExhausted(Write(2, {{"b", large}})));
+  EXPECT_EQ(tree_->mark().revision, R(1));
+  ASSERT_TRUE(Write(2, {{"b", large}}).ok());
+  tree_.reset();
+  disk_.LosePower(1);
+  ASSERT_TRUE(Reopen().ok());
+  EXPECT_TRUE(*Load() == expected_);
+}
+
 TEST_F(TreeDbTest, ReportsMissingTable) {
   WriteMany(1);
   ASSERT_TRUE(Reopen().ok());

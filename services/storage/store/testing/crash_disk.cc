@@ -56,6 +56,7 @@ class CrashDisk::CrashFile final : public io::File {
     if (disk_->full_) bytes = bytes.substr(0, bytes.size() / 2);
     if (inode_->bytes.size() < offset + bytes.size()) inode_->bytes.resize(offset + bytes.size());
     inode_->bytes.replace(offset, bytes.size(), bytes);
+    disk_->written_bytes_ += bytes.size();
     if (disk_->full_) return Full(path_);
     return on;
   }
@@ -119,6 +120,11 @@ bool CrashDisk::cut() const {
 uint64_t CrashDisk::operations() const {
   const base::MutexLock lock(&mutex_);
   return operations_;
+}
+
+uint64_t CrashDisk::written_bytes() const {
+  const base::MutexLock lock(&mutex_);
+  return written_bytes_;
 }
 
 void CrashDisk::LosePower(uint64_t seed) {

@@ -28,6 +28,8 @@ class CrashDisk final : public io::Disk {
   bool cut() const PANDO_EXCLUDES(mutex_);
   // Number of changes so far.
   uint64_t operations() const PANDO_EXCLUDES(mutex_);
+  // The total size of all writes so far.
+  uint64_t written_bytes() const PANDO_EXCLUDES(mutex_);
   // Both turn the disk on again: LosePower after a power cut, Restart after kill -9, which loses
   // nothing that was written.
   void LosePower(uint64_t seed) PANDO_EXCLUDES(mutex_);
@@ -73,6 +75,7 @@ class CrashDisk final : public io::Disk {
   Names names_ PANDO_GUARDED_BY(mutex_);
   Names synced_names_ PANDO_GUARDED_BY(mutex_);
   uint64_t operations_ PANDO_GUARDED_BY(mutex_) = 0;
+  uint64_t written_bytes_ PANDO_GUARDED_BY(mutex_) = 0;
   uint64_t cut_at_ PANDO_GUARDED_BY(mutex_) = UINT64_MAX;
   uint64_t lives_ PANDO_GUARDED_BY(mutex_) = 1;
   bool off_ PANDO_GUARDED_BY(mutex_) = false;
