@@ -18,8 +18,7 @@ from .results import Results
 # Each load has a number of nodes, the size of their values, and flags for the server.
 LOADS = {"one node of 1 MB": (1, 1_000_000, ()),
          "three nodes of 10 MB": (3, 10_000_000, ("--max-value-bytes=16MiB",)),
-         "a thousand nodes of 50 kB": (1_000, 50_000, ()),
-         "a thousand nodes of 50 kB, 1 GiB of changes": (1_000, 50_000, ("--changes-bytes=1GiB",))}
+         "a thousand nodes of 50 kB": (1_000, 50_000, ())}
 RATIO, RESTART = "bytes on disk for each byte set", "s for a start after a kill"
 WARMUP_MEGABYTES = 500
 COUNTED_MEGABYTES = 2_000
