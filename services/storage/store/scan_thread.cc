@@ -470,7 +470,7 @@ bool ScanThread::Step(Job* job) {
     case io::TakeResult::kAccepted:
       if (job->full_since) job->behind += Now() - *job->full_since;
       job->behind = BehindAfter(job->behind, job->offered);
-      job->offered.clear();
+      job->view->Recycle(&job->offered);
       job->full_since.reset();
       job->progress_at = Now();
       return true;

@@ -31,6 +31,9 @@ constexpr size_t kBlockCacheBytes = size_t{1} << 20;
 constexpr size_t kBlockBytes = size_t{16} << 10;
 // The smallest number that LevelDB accepts.
 constexpr int kOpenFilesMax = 74;
+// A view reuses the memory of a record only up to this size. Otherwise each record of a chunk could
+// come to hold the memory of the largest value.
+constexpr size_t kRecycledBytesMax = 512;
 // How long scans may keep a database from being reopened although the disk may have space.
 constexpr std::chrono::milliseconds kReopenDelayMax{model::kScanMsMax};
 
@@ -153,6 +156,16 @@ struct TreeDb::View::Reading {
   std::string end;
   std::shared_ptr<const Backlog> backlog;  // null if the snapshot has all writes
   RecordWrites unread;                     // of `backlog`
+  std::vector<model::RecordWrite> recycled;
+
+  void Append(std::string_view key, std::string_view value,
+              std::vector<model::RecordWrite>* records) {
+    if (recycled.empty()) return records->push_back({std::string(key), std::string(value)});
+    model::RecordWrite& record = records->emplace_back(std::move(recycled.back()));
+    recycled.pop_back();
+    record.key = key;
+    record.value = value;
+  }
 };
 
 TreeDb::TreeDb(io::Disk* disk, std::string dir, TreeDbOptions options)
@@ -524,13 +537,22 @@ absl::StatusOr<bool> TreeDb::View::Next(size_t bytes_max, size_t* bytes,
         break;
       }
       *bytes += next;
-      records->push_back({std::string(key), std::string(value)});
+      reading_->Append(key, value, records);
     }
     if (!waits || (it->Valid() && ToView(it->key()) == key)) it->Next();
     if (waits) unread = unread.subspan(1);
   }
   PANDO_RETURN_IF_ERROR(tree_->CheckComplete(*it));
   return through;
+}
+
+void TreeDb::View::Recycle(std::vector<model::RecordWrite>* records) {
+  std::erase_if(*records, [](const model::RecordWrite& record) {
+    return record.key.capacity() + (record.value ? record.value->capacity() : 0) >
+           kRecycledBytesMax;
+  });
+  reading_->recycled.swap(*records);
+  records->clear();
 }
 
 }  // namespace pando::store

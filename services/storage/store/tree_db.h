@@ -168,6 +168,8 @@ class TreeDb::View {
   // `bytes_max`; always appends one if `*records` is empty. Returns true at the end of the range.
   [[nodiscard]] absl::StatusOr<bool> Next(size_t bytes_max, size_t* bytes,
                                           std::vector<model::RecordWrite>* records);
+  // Empties `*records`, and keeps the memory of the small ones for later calls of Next.
+  void Recycle(std::vector<model::RecordWrite>* records);
 
  private:
   friend class TreeDb;

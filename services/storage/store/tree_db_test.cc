@@ -154,6 +154,21 @@ TEST_F(TreeDbTest, ChunkHoldsAtLeastOneRecord) {
   EXPECT_EQ(records.size(), 1u) << "larger than a chunk";
 }
 
+TEST_F(TreeDbTest, RecycledRecordsKeepNeitherTheirContentsNorLargeBuffers) {
+  const std::string large(100'000, 'x');
+  ASSERT_TRUE(Write(1, {{"a long first key", "first"}, {"b", large}, {"c", "3"}, {"d", ""}}).ok());
+  const std::unique_ptr<TreeDb::View> view = tree_->TakeView().value();
+  std::vector<model::RecordWrite> records;
+  size_t bytes = 0;
+  view->Seek("a", "c");
+  ASSERT_TRUE(view->Next(SIZE_MAX, &bytes, &records).value());
+  view->Recycle(&records);
+  view->Seek("c", "");
+  ASSERT_TRUE(view->Next(SIZE_MAX, &bytes, &records).value());
+  EXPECT_EQ(records, (std::vector<model::RecordWrite>{{"c", "3"}, {"d", ""}}));
+  for (const model::RecordWrite& record : records) EXPECT_LT(record.value->capacity(), 1000U);
+}
+
 TEST_F(TreeDbTest, ReportsTableWithFlippedByte) {
   WriteMany(1);
   ASSERT_TRUE(Reopen().ok());  // moves the contents of the log into a table
