@@ -58,6 +58,7 @@ absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
   opened_ = *std::move(opened);
   const absl::StatusOr<model::ClusterId> claim = opened_.data_dir->ReadClaim();
   if (!claim.ok()) return base::Annotate(claim.status(), config_.data_dir);
+  opened_.recovered.cluster = opened_.data_dir->identity().cluster;
   opened_.recovered.claimed_by = *claim;
   awaits_repair_ = damage_.summary().set_aside;
   may_put_back_ = opened_.may_put_back;

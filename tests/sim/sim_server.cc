@@ -238,6 +238,7 @@ void SimServer::Start() {
   recovered.formation = std::move(log.formation);
   recovered.peer_positions = data().peer_positions;
   recovered.set_aside = started->set_aside;
+  recovered.cluster = cluster_;
   recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,

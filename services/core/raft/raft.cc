@@ -68,7 +68,7 @@ Raft::Raft(Config config, Recovered recovered, base::Rng rng, base::Instant now)
   persisted_ = log_.last();
   if (recovered.doubtful_tail) doubtful_tail_.emplace(config_.id, *recovered.doubtful_tail);
   if (Is(model::Mutant::kVoteForgotten)) vote_ = {};
-  if (Is(model::Mutant::kRecoveredIsCommitted)) CommitUpTo(log_.last());
+  CommitUpTo(Is(model::Mutant::kRecoveredIsCommitted) ? log_.last() : recovered.committed);
   // Random, so that a late reply to a read of an earlier start matches none of this start.
   last_forwarded_id_ = rng_.Below(uint64_t{1} << 62);
   ResetElectionTimer();

@@ -97,6 +97,9 @@ struct Recovered {
   std::optional<LogEnd> doubtful_tail;
   // The last entry that was applied. REQUIRES: previous <= applied <= the last entry's index.
   model::Revision applied;
+  // One of `entries` that is known to be committed, if any. The entries up to it are delivered
+  // without a leader.
+  model::Revision committed = {};
   // The membership at `applied`; `entries` may have a later one. Empty: the server waits for a
   // leader to send it the members.
   model::Membership membership;

@@ -5,10 +5,12 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "codec/command.h"
 #include "model/machine_version.h"
 #include "replica/members/upgrade_hold.h"
 
@@ -35,8 +37,24 @@ lifecycle::StoredFacts FactsOf(const Recovered& recovered) {
           .set_aside = recovered.set_aside};
 }
 
+// Returns the entry that founded the ensemble, if this server has applied it before but the stored
+// tree lacks it. The directory gets its cluster id only after that entry is committed. Without the
+// entry, a server that has no leader would count as having no data, and could not recover a quorum.
+model::Revision UnstoredFounding(const Recovered& recovered) {
+  if (!recovered.cluster || recovered.machine->cluster()) return {};
+  for (const model::Entry& entry : recovered.raft.entries) {
+    model::Command command;
+    if (entry.kind != model::EntryKind::kCommand || !codec::DecodeCommand(entry.payload, &command))
+      continue;
+    if (const auto* bootstrap = std::get_if<model::Bootstrap>(&command.body))
+      return bootstrap->cluster == recovered.cluster ? entry.index : model::Revision();
+  }
+  return {};
+}
+
 raft::Recovered TakeLog(Recovered* recovered, model::Membership first_membership) {
   recovered->raft.applied = recovered->machine->applied();
+  recovered->raft.committed = UnstoredFounding(*recovered);
   recovered->raft.membership = std::move(first_membership);
   return std::move(recovered->raft);
 }

@@ -87,6 +87,8 @@ struct Recovered {
   // This is set if the data directory has earlier data that was moved out of the way. It is the
   // ensemble of that data, or none if that is unknown.
   std::optional<model::ClusterId> set_aside = std::nullopt;
+  // The ensemble that was reported to Observer::on_cluster for this directory, if any.
+  model::ClusterId cluster = {};
   // The ensemble that was last reported to Observer::on_claimed for this directory, if any.
   model::ClusterId claimed_by = {};
   // This says why the restore or the recovery has failed for which this server has restarted.

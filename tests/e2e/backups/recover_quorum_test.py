@@ -130,6 +130,26 @@ class LostMajority(RecoveryCase):
             server.spawn(f"--cluster-id={json.loads(done.stdout)['cluster_id']}")
         self.assert_whole(ensemble)
 
+    def assert_goes_on_after_a_crash(self, ensemble):
+        first, second, survivor = ensemble.servers.values()
+        survivor.kill()
+        wipe(first, second)
+        survivor.spawn()
+        self.refuses(survivor, "add --lost 1,2", "--yes")
+        done = self.recover(survivor, PATIENT, "--lost=1,2")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertEqual(survivor.pando("get", "/kept").stdout, "data")
+
+    def test_a_founder_that_has_its_data_only_in_the_log_goes_on(self):
+        self.assert_goes_on_after_a_crash(self.filled(self.ensemble("--store-interval=1m")))
+
+    def test_a_server_that_crashed_right_after_it_joined_goes_on(self):
+        ensemble = self.filled(self.ensemble(count=2))
+        ensemble.servers[3] = ensemble.make(
+            3, f"--join=127.0.0.1:{ensemble.servers[1].ports[1]}", "--join-as=voter",
+            "--store-interval=1m").start()
+        self.assert_goes_on_after_a_crash(ensemble)
+
     def test_a_partition_is_no_reason(self):
         ensemble = self.ensemble()
         network = partitions.Network(ensemble)

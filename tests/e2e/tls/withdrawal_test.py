@@ -175,11 +175,9 @@ class Lifetime(WithdrawalCase):
         self.assertEqual(file.read_text(), intact)
 
     def test_it_outlasts_a_crash_and_the_recovery_of_the_quorum(self):
-        first = self.servers[0]
-        # A server can go on alone only after it has stored the founding of its ensemble.
-        harness.wait_until(lambda: first.metrics()["pando_store_lag_revisions"] == 0, "stored")
         self.withdraw(SHOP)
         self.three.close()
+        first = self.servers[0]
         self.spawn(first)
         self.assert_out(first)
         harness.wait_until(lambda: self.pando("recover-quorum", "--yes", "--lost=2,3",
