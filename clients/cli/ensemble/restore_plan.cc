@@ -65,13 +65,19 @@ bool IsVoterRow(const v1::MemberStatus& row) {
   return row.id() != 0 && row.role() != v1::SERVER_ROLE_LEARNER;
 }
 
-// The newest log of the newest ensemble has today's members.
-bool KnowsMembersBetter(const Survey::Answer& a, const Survey::Answer& b) {
-  if (a.cluster() != b.cluster()) {
-    return b.cluster() == 0 ||
-           (a.cluster() != 0 &&
-            model::IsOrReplaces(model::ClusterId(a.cluster()), model::ClusterId(b.cluster())));
-  }
+// Every ensemble is newer than none, which is 0.
+bool IsNewerEnsemble(uint64_t a, uint64_t b) {
+  return a != b && a != 0 &&
+         (b == 0 || model::IsOrReplaces(model::ClusterId(a), model::ClusterId(b)));
+}
+
+// The restored ensemble's id follows from the data or the --cluster-id of its first server, and the
+// others accept it only if it is newer than their --cluster-id. Among the servers of one ensemble,
+// the newest log has today's members.
+bool IsBetterFirstServer(const Survey::Answer& a, const Survey::Answer& b) {
+  if (IsNewerEnsemble(EnsembleOf(a), EnsembleOf(b))) return true;
+  if (IsNewerEnsemble(EnsembleOf(b), EnsembleOf(a))) return false;
+  if (a.cluster() != b.cluster()) return b.cluster() == 0;
   const auto rank = [](const Survey::Answer& one) {
     const bool votes = one.cluster() != 0
                            ? IsVoterRow(RowOf(one.status, one.id()))
@@ -160,7 +166,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
   if (plan.servers.empty()) return absl::UnavailableError("the servers have stopped answering");
   Survey::Answer first = plan.servers.begin()->second;
   for (const auto& [id, answer] : plan.servers) {
-    if (KnowsMembersBetter(answer, first)) first = answer;
+    if (IsBetterFirstServer(answer, first)) first = answer;
   }
   plan.first = first.id();
   const auto is_member = [&](int64_t id) {

@@ -14,7 +14,7 @@
 namespace pando::cli {
 
 struct RestorePlan {
-  // Returns 0 if no server belongs to an ensemble.
+  // Returns 0 if no server has the data of the newest ensemble.
   uint64_t cluster() const { return servers.at(first).cluster(); }
   // Returns true if both plans restore the same data directories.
   bool HasSameServers(const RestorePlan& other) const;

@@ -158,6 +158,20 @@ class Restore(DoctorCase):
         self.spawn(first)
         self.assert_served("saved")
 
+    def test_only_one_server_has_the_id_of_an_earlier_restore_in_its_flags(self):
+        first, second, third = self.servers
+        first.stop()
+        restored = self.restore(self.backup)["cluster_id"]
+        for server in self.servers:
+            server.flags.remove(ID)
+        second.flags.append(f"--cluster-id={restored}")
+        # The first server has its data from before that restore at first, and none afterwards.
+        for lost in ([second, third], self.servers):
+            wipe(*lost)
+            self.spawn(*self.servers)
+            self.assertEqual(self.restore(self.backup)["restored_servers"], [1, 2, 3])
+            self.assert_served("saved")
+
     def test_empty_servers_are_restored_after_a_founder_was_replaced(self):
         first, second, third = self.servers
         later = self.three.make(4, f"--join=127.0.0.1:{first.ports[1]}", "--join-as=voter", ID)
