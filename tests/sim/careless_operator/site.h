@@ -150,14 +150,20 @@ class Site {
     if (2 * reached.size() > members_.members.size()) RestoreOn(reached);
   }
   // Checks the sixth rule. The manual asks to start every server, on an empty directory if it does
-  // not start on its own.
+  // not start on its own. The command refuses servers of unrelated ensembles, so the operator also
+  // empties those.
   void CheckRestore() {
     EndFaults();
     schedule_.RunFor(kSettleTime);
     std::vector<uint64_t> all;
     for (const model::Member& member : members_.members) all.push_back(member.id.value());
+    model::ClusterId kept;
     for (const uint64_t id : all) {
-      if (!Runs(id)) Wipe(id);
+      const model::ClusterId own = ClusterOf(id);
+      if (!kept) kept = own;
+      const bool is_related = !own || own == kept || model::IsRestoredFrom(own, kept) ||
+                              model::IsRestoredFrom(kept, own);
+      if (!Runs(id) || !is_related) Wipe(id);
     }
     RestoreOn(all);
     for (const uint64_t id : all) {
@@ -382,6 +388,22 @@ class Site {
     ApplyPartitions();
   }
 
+  bool KnowsNewerEnsemble(uint64_t a, uint64_t b) const {
+    const auto known = [this](uint64_t id) {
+      return ClusterOf(id) ? ClusterOf(id) : hosts_.at(id).flags.cluster;
+    };
+    return known(a) && known(a) != known(b) &&
+           (!known(b) || model::IsOrReplaces(known(a), known(b)));
+  }
+  // This is the choice of clients/cli/ensemble/restore_plan.cc.
+  bool IsBetterFirstServer(uint64_t a, uint64_t b) const {
+    if (KnowsNewerEnsemble(a, b)) return true;
+    if (KnowsNewerEnsemble(b, a)) return false;
+    if (ClusterOf(a) != ClusterOf(b)) return !ClusterOf(b);
+    return hosts_.at(a).volume->replica().raft().last_index() >
+           hosts_.at(b).volume->replica().raft().last_index();
+  }
+
   // These are the requests of clients/cli/commands/restore.cc.
   void RestoreOn(const std::vector<uint64_t>& ids) {
     uint64_t first = ids.front();
@@ -392,12 +414,7 @@ class Site {
       const model::Revision last = server.replica().raft().last_index();
       if (last) with_data[id] = server.storage();
       restore.above = std::max(restore.above, last);
-      const bool is_newer =
-          ClusterOf(id) == ClusterOf(first)
-              ? last > hosts_.at(first).volume->replica().raft().last_index()
-              : ClusterOf(id) &&
-                    (!ClusterOf(first) || model::IsOrReplaces(ClusterOf(id), ClusterOf(first)));
-      if (is_newer) first = id;
+      if (IsBetterFirstServer(id, first)) first = id;
     }
     restore.storage = hosts_.at(first).volume->storage();
     hosts_.at(first).volume->Upload(backup_);
