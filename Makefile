@@ -15,7 +15,7 @@
 SUITES := test test-long test-go lint sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test \
   compat convert-test kerberos-test apps mashup-test console-test doctor-test deploy-test alerts-test backup-test grpc-test \
   package-test image-test kubernetes-test newcomer-test soak
-.PHONY: run check test-all package bench compare mutants programs release clients mashup format docs clean $(SUITES)
+.PHONY: run check test-all package bench compare careless-operator mutants programs release clients mashup format docs clean $(SUITES)
 # The prerequisites of a target are made in their order, so one that lacks a toolchain says so before it builds.
 .NOTPARALLEL:
 
@@ -168,8 +168,14 @@ doctor-test: programs
 sim:
 	@scripts/install-deps tests
 	@scripts/sim $(ARGS)
-	@test -n "$(SEED)" || { scripts/build release careless_operator && SLIPS=$${SLIPS:-3} $(RELEASE)/bin/careless_operator; }
-	@test -n "$(SEED)" || $(MAKE) --no-print-directory mutants
+	@test -n "$(SEED)" || $(MAKE) --no-print-directory careless-operator mutants
+
+# Each set-up gets a process of its own. The last one takes longest, so it starts first.
+careless-operator:
+	@scripts/install-deps smoke
+	@scripts/build release careless_operator
+	@$(RELEASE)/bin/careless_operator --gtest_list_tests | awk '/^  /{print "--gtest_filter=*." $$1}' | tac | \
+	  SLIPS=$${SLIPS:-3} xargs -n 1 -P $(JOBS) $(RELEASE)/bin/careless_operator
 
 mutants:
 	@scripts/install-deps smoke
