@@ -143,7 +143,8 @@ absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePla
   }
   const auto deadline = Connection::Clock::now() + time_max;
   for (const auto& [id, server] : plan.servers) {
-    PANDO_RETURN_IF_ERROR(WaitForFollower(options_for(server), id, *cluster, deadline));
+    PANDO_RETURN_IF_ERROR(
+        WaitForFollower(options_for(server), server.status.server(), *cluster, deadline));
   }
   return cluster;
 }

@@ -75,15 +75,17 @@ void AskToFollow(const ConnectionOptions& options, uint64_t storage, uint64_t su
       .IgnoreError();
 }
 
-absl::Status WaitForFollower(const ConnectionOptions& options, int64_t id, uint64_t successor,
-                             Connection::Clock::time_point deadline) {
+absl::Status WaitForFollower(const ConnectionOptions& options, const v1::ServerState& before,
+                             uint64_t successor, Connection::Clock::time_point deadline) {
+  const int64_t id = before.id();
   std::string why;
   do {
     const v1::StatusResponse status = PollStatus(options);
     why = status.server().id() == id ? status.server().not_serving() : "it does not answer";
-    if (why.empty() && status.header().cluster_id() == successor) return absl::OkStatus();
-    if (status.has_server() && status.server().configured_cluster_id() == 0 &&
-        status.header().cluster_id() == 0) {
+    const uint64_t cluster = status.header().cluster_id();
+    if (why.empty() && cluster == successor) return absl::OkStatus();
+    if (cluster != 0 && cluster != successor) AskToFollow(options, before.storage_id(), successor);
+    if (cluster == 0 && status.has_server() && status.server().configured_cluster_id() == 0) {
       AskToFollow(options, /*storage=*/0, successor);
     }
   } while (Connection::Clock::now() < deadline);

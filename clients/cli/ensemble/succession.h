@@ -25,9 +25,10 @@ absl::StatusOr<uint64_t> WaitForSuccessor(const ConnectionOptions& options,
 // Tells a server to follow the successor, and to set the data directory `storage` aside if it still
 // has that.
 void AskToFollow(const ConnectionOptions& options, uint64_t storage, uint64_t successor);
-// Waits until the server serves as a member of the successor.
-absl::Status WaitForFollower(const ConnectionOptions& options, int64_t id, uint64_t successor,
-                             Connection::Clock::time_point deadline);
+// Waits until the server that was in the state `before` serves as a member of the successor. An
+// empty server may have founded another ensemble since then, and is told to set that aside.
+absl::Status WaitForFollower(const ConnectionOptions& options, const v1::ServerState& before,
+                             uint64_t successor, Connection::Clock::time_point deadline);
 
 }  // namespace pando::cli
 

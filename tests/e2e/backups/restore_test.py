@@ -8,6 +8,7 @@ import tarfile
 
 import harness
 from harness.doctor import DoctorCase
+from harness.proxies import Front
 
 ID = "--cluster-id=5f3a9c01d27be845"
 
@@ -207,6 +208,30 @@ class Restore(DoctorCase):
             server.pando("bootstrap")
             server.pando("set", "/state", "alone")
         self.restore(self.backup)
+        self.assert_served("saved")
+
+    def test_a_server_that_founds_an_ensemble_during_the_restore_is_restored(self):
+        first, _, third = self.servers
+        wipe(*self.servers)
+        for server in self.servers:
+            server.flags = [ID]
+
+        def link(_):
+            """The others reach the third server only after it has set its own ensemble aside."""
+            if not any(third.data_dir.glob("before-recovery-*")):
+                raise ConnectionRefusedError
+            return lambda: True
+
+        proxy = Front(third.ports[1], link)
+        self.addCleanup(proxy.close)
+        third.flags.append(f"--advertise-peer={proxy.endpoint}")
+        self.spawn(*self.servers)
+        restore = self.popen([harness.PANDO, self.endpoints(), "restore", "--yes", self.backup],
+                             env=first.environment(), stdout=subprocess.PIPE,
+                             stderr=subprocess.STDOUT)
+        first.wait_ready()
+        third.pando("bootstrap", check=False)
+        self.assertIn("restored servers 1, 2, 3", restore.communicate()[0])
         self.assert_served("saved")
 
     def test_servers_of_another_ensemble_are_not_touched(self):
