@@ -408,11 +408,13 @@ class Site {
   void RestoreOn(const std::vector<uint64_t>& ids) {
     uint64_t first = ids.front();
     io::Restore restore{.upload = 1, .additional_members = members_.members};
-    std::map<uint64_t, model::StorageId> with_data;
+    std::map<uint64_t, model::StorageId> planned;
+    std::vector<uint64_t> with_data;
     for (const uint64_t id : ids) {
       const SimServer& server = *hosts_.at(id).volume;
       const model::Revision last = server.replica().raft().last_index();
-      if (last) with_data[id] = server.storage();
+      planned[id] = server.storage();
+      if (last) with_data.push_back(id);
       restore.above = std::max(restore.above, last);
       if (IsBetterFirstServer(id, first)) first = id;
     }
@@ -422,8 +424,12 @@ class Site {
     schedule_.RunFor(std::chrono::seconds(1));
     cluster_ = ClusterOf(first);
     acknowledged_.resize(1);
-    for (const auto& [id, storage] : with_data) {
-      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{storage, cluster_}});
+    for (const uint64_t id : with_data) {
+      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{planned[id], cluster_}});
+    }
+    for (const uint64_t id : ids) {
+      if (ClusterOf(id) && ClusterOf(id) != cluster_)
+        Ask(id, {.body = io::FollowSuccessor{planned[id], cluster_}});
     }
     schedule_.RunFor(std::chrono::seconds(1));
     for (const uint64_t id : ids) {
@@ -471,6 +477,15 @@ class Site {
   }
 
   void OnOtherTree(uint64_t id) {
+    const bool restore_is_hidden = std::ranges::all_of(hosts_, [&](const auto& one) {
+      const SimServer* hidden = one.second.hidden;
+      return ClusterOf(one.first) == ClusterOf(id) && hidden != nullptr &&
+             hidden->cluster() == cluster_;
+    });
+    if (restore_is_hidden && model::IsOrReplaces(cluster_, ClusterOf(id))) {
+      excuse_ = "all servers start on volumes that were not mounted during a restore";
+      return;
+    }
     const Host& host = hosts_.at(id);
     const model::Membership& members = host.volume->replica().raft().membership();
     const bool is_foreign = members.Find(model::ServerId(4)) != nullptr;
