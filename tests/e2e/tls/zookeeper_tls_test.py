@@ -101,6 +101,9 @@ class Allowed(TlsTest):
         shutil.copy(new.path("ca.crt"), self.certs.path("ca.crt"))
         with self.assertRaises((ssl.SSLError, ConnectionError)):
             harness.wait_until(lambda: not old.children("/"), "the end of the old connection")
+        # Until the reload has ended, the server refuses after the handshake, without an alert.
+        harness.wait_until(lambda: "certificate in use port=client" in
+                           server.log().partition("closed the connections")[2], "the reload")
         # The client trusts the server, but the server does not trust the client any more.
         mixed = new.https()
         mixed.load_cert_chain(self.certs.path("alice.crt"), self.certs.path("alice.key"))
