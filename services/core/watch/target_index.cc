@@ -77,9 +77,8 @@ TargetIndex::ByPath& TargetIndex::OfKind(model::WatchTarget::Kind kind) {
 
 void TargetIndex::FindAt(const ByPath& by_path, std::string_view path,
                          std::vector<const Targets*>* found) {
-  const size_t hash = HashOf(path);
-  const Shard& shard = by_path.shards[ShardOf(hash)];
-  const auto at = shard.find(base::View(path), hash);
+  const Shard& shard = by_path.shards[ShardOf(HashOf(path))];
+  const auto at = shard.find(base::View(path));
   if (at != shard.end()) found->push_back(&at->second);
 }
 
