@@ -11,7 +11,7 @@
 #   make clients   the CLI, and the stubs and packages of other languages
 #   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
-#   make compare   Pando beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
+#   make compare   the shipped programs, also beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
 SUITES := test test-long test-go lint sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test \
   compat convert-test kerberos-test apps mashup-test console-test doctor-test deploy-test alerts-test backup-test grpc-test \
   package-test image-test kubernetes-test newcomer-test soak
@@ -119,7 +119,7 @@ bench: release
 compare: needs-micromamba release
 	@scripts/install-deps java
 	@scripts/build-shipped
-	@for suite in compare clients watchers herd growth large-tree large-values disk-bytes; do \
+	@for suite in compare clients watchers herd growth large-tree large-values disk-bytes failover isolation long-requests; do \
 	  PANDO_BIN=$(CURDIR)/build/shipped/bin scripts/bench $$suite --save || exit; done
 	@scripts/build grpc bare_grpc
 	@PANDO_BIN=$(CURDIR)/build/grpc/bin scripts/bench unary --save
