@@ -43,7 +43,8 @@ ROUTES = ["/", "/healthz", "/readyz", "/readyz?verbose", "/metrics", "/commands"
 def options(*command):
     """{"pando acl set": its options, their defaults, and the variables that its help names}."""
     text = harness.help_of(*command)
-    listed = re.findall(r"^  (-[\w,-]+)(?: \S+?=(\S+))?", text, re.M)
+    # TYPE=X gives a default, but FLAG=VALUE only shows the form of an argument.
+    listed = re.findall(r"^  (-[\w,-]+)(?: (?!FLAG=VALUE)\S+?=(\S+))?", text, re.M)
     names = [name for spellings, _ in listed for name in spellings.split(",")]
     names += [f"{name}={default}" for name, default in listed if default]
     names += re.findall(r"\bPANDO_[A-Z_]+[A-Z]\b", text)
