@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "absl/strings/escaping.h"
+#include "codec/testing/hex.h"
 #include "codec/testing/samples.h"
 #include "gtest/gtest.h"
 
@@ -20,7 +21,7 @@ std::map<std::string, std::vector<std::string>> Golden() {
   std::string format, number, hex;
   while (file >> format >> number >> hex) {
     EXPECT_EQ(number, std::to_string(golden[format].size())) << format;
-    golden[format].push_back(absl::HexStringToBytes(hex));
+    golden[format].push_back(BytesOfHex(hex));
   }
   return golden;
 }

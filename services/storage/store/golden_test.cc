@@ -6,6 +6,7 @@
 #include <string>
 
 #include "absl/strings/escaping.h"
+#include "codec/testing/hex.h"
 #include "store/change_block.h"
 #include "store/change_summary.h"
 #include "store/data_dir.h"
@@ -68,7 +69,7 @@ ChangeBatches SomeBatches() {
 
 TEST(Golden, ChangeLog) {
   const SegmentHeader segment{7, model::Revision(8), {1'700'000'000'000}, /*format=*/1};
-  const std::string segment_bytes = absl::HexStringToBytes(
+  const std::string segment_bytes = codec::BytesOfHex(
       "504e444348473031010000000000000007000000000000000800000000000000"
       "0068e5cf8b010000eb6c0a70b5475108");
   EXPECT_EQ(absl::BytesToHexString(EncodeSegmentHeader(segment)),
@@ -77,7 +78,7 @@ TEST(Golden, ChangeLog) {
   ASSERT_TRUE(DecodeSegmentHeader(segment_bytes, 7, &decoded));
   EXPECT_EQ(decoded, segment);
 
-  const std::string block = absl::HexStringToBytes(
+  const std::string block = codec::BytesOfHex(
       "424c4b312900000008000000000000000c00000000000000ef9672497d16cafe"
       "48b3354a2ab893ae01090101022f610000000000000000000000056461746100"
       "0001011f05776f726c6406616e796f6e65");
@@ -157,7 +158,7 @@ TEST(Golden, ChangeOfFormat3) {
 }
 
 TEST(Golden, Snapshot) {
-  const std::string bytes = absl::HexStringToBytes(
+  const std::string bytes = codec::BytesOfHex(
       "504e44534e5030310100000000000000c1000000000000000900000000000000"
       "0300000000000000d100000000000000b6ba9cb856eb59071100000002000000"
       "dc2bc7afd6e97432036b65790576616c7565056f746865720018000000000000"
