@@ -2,8 +2,10 @@
 that clients can use. SECURITY.md has the results."""
 
 import contextlib
+import os
 import pathlib
 import resource
+import signal
 import socket
 import ssl
 import struct
@@ -109,6 +111,23 @@ class Stranger(harness.TestCase):
             with contextlib.suppress(ConnectionError):
                 self.assertEqual(connection.recv(1), b"")
         self.assert_refused(server, "SILENT")
+
+    def test_a_reset_that_arrives_with_data_ends_the_connection(self):
+        server = self.server().start()
+        connections = [self.http2(server) for _ in range(10)]
+        for connection in connections:
+            connection.recv(1)
+        # A stopped server finds the data and the reset together when it continues.
+        server.process.send_signal(signal.SIGSTOP)
+        os.waitpid(server.process.pid, os.WUNTRACED)
+        for connection in connections:
+            connection.sendall(b"\0")
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            connection.close()
+        server.process.send_signal(signal.SIGCONT)
+        with harness.takes_at_most(5):
+            harness.wait_until(lambda: server.metrics()['pando_connections{port="client"}'] == 0,
+                               "the end of all connections")
 
     def test_exhausted_file_descriptors(self):
         """CVE-2023-4785: afterwards, gRPC's own listener never accepts connections again."""

@@ -49,6 +49,7 @@ OpenConnections::Added OpenConnections::Add(int fd, std::string_view peer, base:
     ++without_slot_;
     if (too_many || !gate_.has_reserve()) Refuse(&entry, limit_.WhyFull(host));
   }
+  missed_resets_.Add(fd);
   by_peer_.emplace(key, id);
   entries_.emplace(id, std::move(entry));
   return {id, gate_.Pause(now)};
@@ -67,6 +68,7 @@ void OpenConnections::Remove(Id id) {
   gate_.EndSilence(id);
   gate_.EndProvisional(id);
   overflow_.EndProvisional(id);
+  missed_resets_.Remove(entry.fd);
   by_peer_.erase({entry.peer, id});
   refused_.erase(id);
   entries_.erase(id);
@@ -132,6 +134,7 @@ void OpenConnections::Sweep(base::Instant now) {
   for (const Id id : std::exchange(refused_, {})) Disconnect(entries_.at(id).fd);
   gate_.Expire(now);
   overflow_.Expire(now);
+  missed_resets_.SignalAgain();
 }
 
 const OpenConnections::Entry* OpenConnections::Find(std::string_view peer) const {

@@ -22,6 +22,7 @@
 #include "net/refusals.h"
 #include "net/send_progress.h"
 #include "tls/presented_certificates.h"
+#include "transport/missed_resets.h"
 
 namespace pando::transport {
 
@@ -55,7 +56,7 @@ class OpenConnections {
                                         std::string_view leaf, std::string_view others)
       PANDO_EXCLUDES(mutex_);
 
-  // Ends the connections that these two have refused, and those that have timed out.
+  // Ends the connections that these two have refused, and those that have timed out or were reset.
   void Sweep(base::Instant now) PANDO_EXCLUDES(mutex_);
 
   // These are for the connection from `peer`. They do nothing if it has ended.
@@ -96,6 +97,7 @@ class OpenConnections {
   // A client can use one port for several of this server's addresses at once.
   std::set<std::pair<std::string, Id>> by_peer_ PANDO_GUARDED_BY(mutex_);
   std::set<Id> refused_ PANDO_GUARDED_BY(mutex_);
+  MissedResets missed_resets_ PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::transport
