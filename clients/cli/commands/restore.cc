@@ -17,7 +17,6 @@
 #include "cli/ensemble/comparison.h"
 #include "cli/ensemble/restore_plan.h"
 #include "cli/ensemble/succession.h"
-#include "cli/ensemble/withdrawals.h"
 #include "cli/output/progress.h"
 #include "model/limits.h"
 
@@ -105,16 +104,11 @@ absl::Status UploadBackup(Connection* connection, const BackupSource& backup, ui
 
 // Returns the id of the restored ensemble, once all servers that have answered serve it.
 absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePlan& plan,
-                                        const BackupSource& backup,
-                                        const v1::WithdrawRequest& withdrawn, int64_t above) {
+                                        const BackupSource& backup, int64_t above) {
   const auto options_for = [&](const Survey::Answer& server) {
     return OptionsForAnyServer(globals.ConnectWithoutRoot(), server.address,
                                server.tls_server_name);
   };
-  for (const auto& [id, server] : plan.servers) {
-    PANDO_RETURN_IF_ERROR(base::Annotate(HandOverWithdrawals(options_for(server), withdrawn),
-                                         "nothing was restored"));
-  }
   const Survey::Answer& first = plan.servers.at(plan.first);
   v1::RestoreRequest request;
   request.set_storage_id(first.status.server().storage_id());
@@ -178,8 +172,6 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
     return absl::OkStatus();
   }
   if (arguments.if_empty) PANDO_RETURN_IF_ERROR(CheckAllEmpty(*plan));
-  const absl::StatusOr<v1::WithdrawRequest> withdrawn = ReadWithdrawalsBeside(globals.profile);
-  if (!withdrawn.ok()) return withdrawn.status();
   const absl::StatusOr<BackupSource> backup =
       BackupSource::Open(arguments.from, IntendedCluster(*plan));
   if (!backup.ok()) return backup.status();
@@ -197,8 +189,7 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
     return absl::FailedPreconditionError(
         "the servers' state differs from what was shown, so nothing was changed; run this again");
   }
-  const absl::StatusOr<uint64_t> cluster =
-      RestoreServers(globals, *now, *backup, *withdrawn, arguments.above);
+  const absl::StatusOr<uint64_t> cluster = RestoreServers(globals, *now, *backup, arguments.above);
   if (cluster.ok()) PrintRestored(format, *cluster, RestoredServers(*now));
   return cluster.status();
 }
