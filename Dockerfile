@@ -38,7 +38,7 @@ RUN if [ -e /out/pandod ]; then mkdir -p /out/bin && mv /out/pandod /out/pando /
 FROM ${BINARIES} AS binaries
 
 FROM ${BASE} AS programs
-ARG VERSION=0.5.0
+ARG VERSION=0.6.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Pando" \
       org.opencontainers.image.description="A coordination service, whose servers replicate a tree of small nodes" \

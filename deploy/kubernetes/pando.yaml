@@ -9,9 +9,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
 spec:
   podSelector:
     matchLabels:
@@ -53,9 +53,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -75,9 +75,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
 spec:
   type: ClusterIP
   selector:
@@ -100,9 +100,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
 spec:
   type: ClusterIP
   selector:
@@ -125,9 +125,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
     app.kubernetes.io/component: peers
 spec:
   type: ClusterIP
@@ -159,9 +159,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.5.0"
+    app.kubernetes.io/version: "0.6.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.5.0"
+    helm.sh/chart: "pando-0.6.0"
   annotations:
     pando/initial-replicas: "3"
     pando/volume: "10Gi"
@@ -239,7 +239,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: pandod
-          image: "pando:0.5.0"
+          image: "pando:0.6.0"
           imagePullPolicy: IfNotPresent
           command: [/bin/sh, -euc]
           args:

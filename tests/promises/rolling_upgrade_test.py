@@ -89,12 +89,19 @@ def lets_a_session_remove_its_node(server):
     return owner.but(user="").call("TreeService/Delete", path=f"{parent}/own").reason == "OK"
 
 
+def accepts_shared_data(server):
+    """True from version 11 on."""
+    opened = api.Caller(server.ports[0]).ask("SessionService/Open", timeout_ms=1_000)
+    return opened.get("accepts_shared_data", False)
+
+
 # What an ensemble refuses as long as one member runs the release. It is None for a release that has
 # today's version of the state machine.
 takes_a_newer_request = {"0.1.0": takes_a_long_multi,
                          "0.2.0": takes_a_future_voter,
                          "0.3.0": lets_a_session_remove_its_node,
-                         "0.4.0": None}[os.environ["RELEASE"]]
+                         "0.4.0": accepts_shared_data,
+                         "0.5.0": None}[os.environ["RELEASE"]]
 
 
 def assert_old_version(server):
