@@ -78,6 +78,7 @@ nav:
       - Changelog: source/CHANGELOG.md
   - Internals:
       - ARCHITECTURE.md
+      - protocols.md
       - simulation.md
       - performance.md
       - Formats:

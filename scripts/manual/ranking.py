@@ -8,8 +8,8 @@ WEIGHTS = {
     # These have long tables, in which nearly every word occurs.
     ("cli-reference", "configuration", "metrics"): 0.5,
     ("protos", "source/CHANGELOG", "source/CONTRIBUTING", "source/examples/"): 0.3,
-    ("ARCHITECTURE", "simulation", "performance", "formats/", "decisions/", "source/tests/",
-     "source/services/"): 0.05,
+    ("ARCHITECTURE", "protocols", "simulation", "performance", "formats/", "decisions/",
+     "source/tests/", "source/services/"): 0.05,
 }
 
 
