@@ -7,7 +7,8 @@ pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 
 pando_module(foundation/base THREADS LIBS absl::status absl::statusor absl::strings PkgConfig::xxhash Threads::Threads)
 pando_module(foundation/model DEPS base LIBS absl::inlined_vector)
-pando_module(foundation/codec DEPS base model)
+find_package(ZLIB REQUIRED)
+pando_module(foundation/codec DEPS base model LIBS ZLIB::ZLIB)
 
 find_package(OpenSSL REQUIRED)
 pando_module(core/acl DEPS base model codec LIBS absl::btree absl::strings OpenSSL::Crypto)
@@ -58,7 +59,6 @@ pkg_check_modules(nghttp2 REQUIRED IMPORTED_TARGET libnghttp2)
 pando_module(network/rpc DEPS base LIBS absl::function_ref absl::strings PkgConfig::nghttp2)
 pando_module(frontend THREADS DEPS base model acl LIBS absl::btree absl::flat_hash_map absl::strings)
 pando_module(ports/zookeeper/jute DEPS base model)
-find_package(ZLIB REQUIRED)
 find_package(Snappy CONFIG REQUIRED)
 pando_module(ports/zookeeper/migration DEPS base model codec acl quota
              LIBS absl::flat_hash_map absl::strings ZLIB::ZLIB Snappy::snappy TEST_DEPS machine)

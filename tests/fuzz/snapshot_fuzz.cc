@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/hash.h"
+#include "codec/backup_form.h"
 #include "fuzz.h"
 #include "sim/sim_disk.h"
 #include "store/snapshot_file.h"
@@ -84,6 +85,11 @@ void Run(const std::string& bytes) {
         return absl::OkStatus();
       });
   CHECK(header.ok() || absl::IsDataLoss(header.status()));
+  const absl::Status unpacked = codec::UnpackBackup(
+      "file", [&](const codec::TakeBytes& take) { return take(bytes); },
+      [](std::string_view) { return absl::OkStatus(); });
+  CHECK(unpacked.ok() || absl::IsDataLoss(unpacked) || absl::IsFailedPrecondition(unpacked));
+  if (header.ok()) CHECK(unpacked.ok());
   if (!header.ok()) return;
   auto writer = SnapshotWriter::Create(&disk, SnapshotPath(header->mark.revision), *header);
   CHECK(writer.ok());

@@ -56,9 +56,16 @@ absl::Status SnapshotCheck::Named(const absl::Status& status) const {
                                           status.message(), "; use another backup"));
 }
 
+absl::Status UnpackBackupFile(const std::string& path, const codec::TakeBytes& take) {
+  return codec::UnpackBackup(
+      path == "-" ? "the standard input" : path,
+      [&](const codec::TakeBytes& unpack) { return ReadInParts(path, unpack); }, take);
+}
+
 absl::StatusOr<SnapshotFacts> CheckSnapshotFile(const std::string& path) {
   SnapshotCheck check(path == "-" ? "the standard input" : path);
-  absl::Status read = ReadInParts(path, [&](std::string_view bytes) { return check.Feed(bytes); });
+  absl::Status read =
+      UnpackBackupFile(path, [&](std::string_view bytes) { return check.Feed(bytes); });
   if (!read.ok()) return read;
   return check.Finish();
 }

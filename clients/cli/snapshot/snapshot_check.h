@@ -9,6 +9,7 @@
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
 #include "base/time.h"
+#include "codec/backup_form.h"
 #include "codec/snapshot.h"
 
 namespace pando::cli {
@@ -44,6 +45,10 @@ class SnapshotCheck {
   uint64_t digest_ = 0;
   codec::SnapshotDecoder decoder_;
 };
+
+// Passes the backup in the file at `path` to `take`; "-" is the standard input. Its errors are
+// those of codec::UnpackBackup.
+absl::Status UnpackBackupFile(const std::string& path, const codec::TakeBytes& take);
 
 // Checks the file at `path`; "-" is the standard input. INTERNAL: it cannot be read.
 absl::StatusOr<SnapshotFacts> CheckSnapshotFile(const std::string& path);

@@ -20,6 +20,7 @@
 #include "base/status.h"
 #include "cli/files/files.h"
 #include "cli/files/new_file.h"
+#include "cli/snapshot/snapshot_check.h"
 #include "cli/snapshot/snapshot_offline.h"
 #include "migration/data_dir.h"
 #include "migration/quorum.h"
@@ -161,7 +162,7 @@ absl::StatusOr<migration::ZooKeeperState> ReadStateForZooKeeper(const WayBack& w
   PANDO_RETURN_IF_ERROR(
       std::filesystem::is_directory(way.source, error)
           ? ReadDataDir({.path = way.source, .must_be_complete = !way.allow_stale}, feed)
-          : ReadInParts(way.source, feed));
+          : UnpackBackupFile(way.source, feed));
   absl::StatusOr<migration::ZooKeeperState> state = std::move(reader).Finish();
   if (!state.ok()) return named(state.status());
   return state;

@@ -10,8 +10,8 @@
 #include "base/read_file.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/files/files.h"
 #include "cli/output/output.h"
+#include "cli/snapshot/snapshot_check.h"
 #include "codec/record.h"
 #include "codec/snapshot.h"
 #include "model/machine_version.h"
@@ -135,7 +135,7 @@ absl::Status ReadBackupTree(const std::string& file, const std::string& root,
   BackupTreeReader reader(options, tree);
   absl::Status decoded;
   const absl::Status read =
-      ReadInParts(file, [&](std::string_view bytes) { return decoded = reader.Feed(bytes); });
+      UnpackBackupFile(file, [&](std::string_view bytes) { return decoded = reader.Feed(bytes); });
   if (decoded.ok() && !read.ok()) return absl::InvalidArgumentError(read.message());
   if (decoded.ok()) decoded = reader.Finish();
   if (!absl::IsDataLoss(decoded)) return decoded;

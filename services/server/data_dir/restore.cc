@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
 #include "codec/snapshot.h"
+#include "data_dir/backup_file.h"
 #include "data_dir/changed_records.h"
 #include "data_dir/foreign_files.h"
 #include "data_dir/machine_version.h"
@@ -47,10 +48,7 @@ struct Backup {
   std::string path;  // as given by the user
 
   absl::StatusOr<store::SnapshotHeader> Read(const store::TreeDb::RecordReader& read) const {
-    absl::StatusOr<store::SnapshotHeader> header = store::ReadSnapshot(folder.get(), name, read);
-    if (!absl::IsDataLoss(header.status())) return header;
-    return absl::DataLossError(
-        absl::StrCat(path, " is damaged or incomplete: ", header.status().message()));
+    return ReadBackupFile(folder.get(), name, path, read);
   }
 };
 

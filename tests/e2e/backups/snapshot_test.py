@@ -456,15 +456,19 @@ class Refusals(SnapshotTest):
         for where, offset in flips.items():
             with self.subTest(where):
                 bad.write_bytes(good[:offset] + bytes([good[offset] ^ 1]) + good[offset + 1:])
-                self.assert_refused(bad, rf"{bad} is damaged or incomplete: .* at \d+: ")
-        for where, data in {"empty": b"", "one byte": good[:1], "half a header": good[:30],
+                self.assert_refused(bad, rf"{bad} is damaged or incomplete: at byte \d+: ")
+        for where, data in {"one byte": good[:1], "half a header": good[:30],
                             "header only": good[:56], "half": good[:len(good) // 2],
-                            "without its end": good[:-1], "longer": good + b"x",
-                            "twice": good + good, "zeros": bytes(len(good)),
-                            "text": b"not a backup\n" * 1000}.items():
+                            "without its end": good[:-1], "zeros": bytes(len(good))}.items():
             with self.subTest(where):
                 bad.write_bytes(data)
                 self.assert_refused(bad, rf"{bad} is damaged or incomplete: ")
+        for data, says in ((b"", "is empty"), (good + b"x", "has other bytes behind"),
+                           (good + good, f"head -c {len(good)}"),
+                           (b"not a backup\n" * 1000, "is text")):
+            with self.subTest(says):
+                bad.write_bytes(data)
+                self.assert_refused(bad, says)
 
     def test_unreadable_files_are_refused(self):
         (self.folder / "dir").mkdir()

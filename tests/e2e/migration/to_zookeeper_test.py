@@ -101,7 +101,7 @@ class ToZooKeeper(Case):
         self.assertIn("lacks writes", self.refused(backup, *logs))
         self.assertIn("--namespaces-as-acls", self.refused(server.data_dir, *logs))
         backup.write_bytes(backup.read_bytes()[:-1])
-        self.assertIn("is not an intact backup", self.refused(backup, *logs))
+        self.assertIn("is damaged or incomplete", self.refused(backup, *logs))
         self.assertIn("not a directory as zoo.cfg names it",
                       self.refused(backup, "--log-dir", self.logs / "version-2", status=2))
         (self.logs / "version-2" / FENCE).rename(self.folder / FENCE)

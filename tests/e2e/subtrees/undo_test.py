@@ -112,7 +112,7 @@ class Undo(UndoCase):
                 (USAGE, "is neither", "--to", "01/02/2020 10:00"),
                 (USAGE, "in the future", "--to", "2999-01-01T10:00:00Z"),
                 (USAGE, "excludes", "--to", "1", "--backup", "file"),
-                (USAGE, "not an intact backup", "--backup", __file__),
+                (USAGE, "is text, not a backup", "--backup", __file__),
                 (REFUSED, "in the future", "--to", "99999999"), (REFUSED, "NO_NODE", "--to", "1")):
             self.fails(status, says, "undo", self.top, *words)
 
@@ -231,7 +231,7 @@ class Readers(UndoCase):
         self.undo("--backup", file)
         self.assertEqual(self.contents(), contents)
         file.write_bytes(file.read_bytes()[:-1])
-        self.assertEqual(self.fails(USAGE, "not an intact", "ls", top, "--backup", file).stdout, "")
+        self.assertEqual(self.fails(USAGE, "is damaged", "ls", top, "--backup", file).stdout, "")
 
     def test_writes_that_hide_their_nodes_may_be_sent_twice(self):
         file = self.folder / "backup"
