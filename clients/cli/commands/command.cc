@@ -2,7 +2,6 @@
 
 #include <unistd.h>
 
-#include <charconv>
 #include <initializer_list>
 #include <map>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "cli/commands/profile_option.h"
 #include "cli/commands/take_back.h"
 #include "cli/commands/version.h"
+#include "cli/connection/cluster_id.h"
 
 namespace pando::cli {
 namespace {
@@ -28,14 +28,6 @@ does not respond within 1 s when connecting, within its share of --timeout for a
 15 s on a stream. Watches, imports and sessions continue where they were. A write is not retried if
 its response was lost, because it may have been applied. A server that does not serve is used only
 if no other does.)";
-
-// Parses the output of ClusterIdText.
-std::optional<uint64_t> ParseClusterId(const std::string& text) {
-  uint64_t id = 0;
-  const auto [end, problem] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
-  if (problem != std::errc() || end != text.data() + text.size() || id == 0) return std::nullopt;
-  return id;
-}
 
 std::string CheckClusterId(const std::string& text) {
   return ParseClusterId(text)
@@ -80,8 +72,8 @@ CommandLine::CommandLine() {
   FromVariable(
       app.add_option_function<std::string>(
           "--cluster", [this](const std::string& text) { globals.cluster = *ParseClusterId(text); },
-          "Id of the cluster, as shown by `pando status` (default: the cluster that answers "
-          "first)"),
+          "Id of the cluster, from its configuration or `pando status`. A restore keeps it valid "
+          "(default: the cluster that answers first)"),
       "PANDO_CLUSTER")
       ->check(CheckClusterId, "ID");
   FromVariable(AddDuration(&app, "--timeout", &globals.timeout,
@@ -167,7 +159,8 @@ ConnectionOptions Globals::ToConnectionOptions() const {
           .tls = tls,
           .announce_wait = ::isatty(STDERR_FILENO) != 0,
           .name = name,
-          .warn_of_stale_reads = true};
+          .warn_of_stale_reads = true,
+          .is_cluster_typed = cluster != 0};
 }
 
 Connection Globals::ConnectWithoutRoot() const {

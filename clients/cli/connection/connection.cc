@@ -5,14 +5,17 @@
 #include <thread>
 #include <utility>
 
+#include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "base/check.h"
 #include "base/quantity.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/connection/diagnosis.h"
 #include "cli/connection/health.h"
 #include "cli/output/output.h"
+#include "model/lineage.h"
 #include "pando/client/internal/channel.h"
 #include "pando/client/internal/root.h"
 
@@ -85,6 +88,12 @@ ConnectionOptions Connection::OptionsForMember(const std::string& address,
   return options;
 }
 
+void Connection::Prepare(v1::RequestHeader* header) const {
+  // A server without data refuses every id.
+  const bool omits = options_.is_cluster_typed && server_ && server_->awaits_typed_cluster;
+  header->set_cluster_id(omits ? 0 : options_.cluster);
+}
+
 void Connection::PrepareRead(v1::RequestHeader* header) const {
   Prepare(header);
   header->set_min_revision(options_.min_revision);
@@ -93,7 +102,10 @@ void Connection::PrepareRead(v1::RequestHeader* header) const {
 
 void Connection::OnResponseHeader(const v1::ResponseHeader& header) {
   // A server whose ensemble is not formed yet has no cluster id.
-  if (header.cluster_id() != 0) options_.cluster = header.cluster_id();
+  if (header.cluster_id() != 0) {
+    options_.cluster = header.cluster_id();
+    options_.is_cluster_typed = false;
+  }
   newest_revision_ = std::max(newest_revision_, header.revision());
   Advance(header.revision());
 }
@@ -134,6 +146,7 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
       }
     }
     last_error_ = ErrorOf(status);
+    if (AcceptsServerOfTypedCluster()) continue;
     if (Classify(last_error_) == ErrorClass::kRefused) refusal_ = last_error_;
     // A stream that has answered was alive until it broke, even if it was idle.
     if (alive_.load() > started) ResetTimeoutAndBackoff();
@@ -144,6 +157,33 @@ absl::Status Connection::Call(CallKind kind, const Body& body) {
     AbandonServer();
     if (!Pause()) return policy.OnTimeout();
   }
+}
+
+bool Connection::AcceptsServerOfTypedCluster() {
+  if (!options_.is_cluster_typed || server_ == nullptr) return false;
+  if (last_error_.reason == "NO_LEADER" && !server_->awaits_typed_cluster) {
+    v1::StatusResponse status;
+    const grpc::Status asked =
+        Send(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
+          return server.cluster->Status(context, v1::StatusRequest(), &status);
+        });
+    server_->awaits_typed_cluster =
+        asked.ok() && status.header().cluster_id() == 0 &&
+        NameOneEnsemble(status.server().configured_cluster_id(), options_.cluster);
+    return server_->awaits_typed_cluster;
+  }
+  uint64_t restored = 0;
+  if (last_error_.reason != "WRONG_CLUSTER" ||
+      !absl::SimpleAtoi(last_error_.Metadata("restored_cluster_id"), &restored) ||
+      !model::IsOrReplaces(model::ClusterId(restored), model::ClusterId(options_.cluster))) {
+    return false;
+  }
+  // The successor may be a rehearsal, so all other endpoints are first asked for the id itself.
+  const bool is_first_visit = successor_addresses_.insert(endpoints_.current().Text()).second;
+  if (is_first_visit && endpoints_.CountServers() > 1) return false;
+  options_.cluster = restored;
+  options_.is_cluster_typed = false;
+  return true;
 }
 
 grpc::Status Connection::CheckRoot() {

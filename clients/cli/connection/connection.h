@@ -31,6 +31,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <type_traits>
 #include <vector>
@@ -62,6 +63,8 @@ struct Server {
   bool knows_roots = false;  // it has answered GetRoot
   bool is_stale = false;     // its last health check has said that it does not serve
   std::chrono::steady_clock::time_point next_health_check;
+  // It has had no data, and can get only that of the ensemble which the user has named.
+  bool awaits_typed_cluster = false;
 };
 
 // The session in which a command writes to the tree, one request at a time. Each request has an id,
@@ -91,6 +94,9 @@ struct ConnectionOptions {
   bool checks_root = true;  // false: the caller has another way to find a server that ignores roots
   bool waits = true;        // false: a call fails as soon as no endpoint takes it
   std::shared_ptr<WriteSession> session = nullptr;  // The copies of these options share it.
+  // If this is true, `cluster` is from the user, and no server has confirmed it yet. It then also
+  // stands for a successor of that ensemble, and for empty servers whose configuration names it.
+  bool is_cluster_typed = false;
 };
 
 // Adds the credentials and the root to a call.
@@ -184,7 +190,7 @@ class Connection {
   absl::Status Failure(const absl::Status& status) const;
 
   // For bodies: fill in the header of a request, and process the header of a response.
-  void Prepare(v1::RequestHeader* header) const { header->set_cluster_id(options_.cluster); }
+  void Prepare(v1::RequestHeader* header) const;
   void PrepareRead(v1::RequestHeader* header) const;
   void OnResponseHeader(const v1::ResponseHeader& header);
   // Later reads see at least this revision.
@@ -228,6 +234,9 @@ class Connection {
   absl::Status CheckWaitingMayHelp() const;
   // Returns the error for a search that has timed out.
   absl::Status NoServerError(const std::string& cause = "") const;
+  // Returns true if `last_error_` has refused the typed id of the cluster, but the server turns out
+  // to be meant by it. The call can then be sent again.
+  bool AcceptsServerOfTypedCluster();
   // Abandons the current server. The next attempt uses the next endpoint.
   void AbandonServer();
   // Waits if a whole round has failed. Returns false if the timeout has passed.
@@ -240,6 +249,7 @@ class Connection {
   std::unique_ptr<Server> server_;                  // null: not connected
   absl::Status invalid_;  // what is wrong with the root; every call fails with it
   bool was_connected_ = false;
+  std::set<std::string> successor_addresses_;  // These have answered for a successor.
   int64_t newest_revision_ = 0;
   std::optional<tls::Material> material_;  // as last read without an error
   ServerError refusal_;

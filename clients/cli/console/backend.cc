@@ -5,6 +5,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "model/lineage.h"
 #include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli::console {
@@ -120,7 +121,9 @@ Failure Backend::FailureOf(const absl::Status& outcome, Connection* connection) 
 
 void Backend::FollowRestore(const ServerError& error) {
   uint64_t restored = 0;
-  if (options_.cluster == 0 && absl::SimpleAtoi(error.Metadata("restored_cluster_id"), &restored)) {
+  if (absl::SimpleAtoi(error.Metadata("restored_cluster_id"), &restored) &&
+      (options_.cluster == 0 ||
+       model::IsOrReplaces(model::ClusterId(restored), model::ClusterId(options_.cluster)))) {
     revision_ = 0;
     cluster_ = restored;
   }

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "acl/membership.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/output/output.h"
 #include "cli/subtree/changes.h"
 #include "cli/subtree/namespaces.h"
@@ -64,7 +65,8 @@ const char* WhyNotCreated(const subtree::SourceNamespace& from, const Caller& ca
 absl::Status AddPresentNamespaces(Connection* connection, subtree::SortedTree* backup) {
   PANDO_RETURN_IF_ERROR(subtree::SyncedRevision(connection).status());
   subtree::Origin& origin = backup->origin;
-  if (origin.cluster != ClusterIdText(connection->cluster())) return absl::OkStatus();
+  if (!NameOneEnsemble(origin.cluster, ClusterIdText(connection->cluster())))
+    return absl::OkStatus();
   const auto present =
       subtree::ReadNamespaces(connection, origin.WholePath(backup->top), /*with_foreign=*/true);
   if (!present.ok()) return present.status();
@@ -105,7 +107,7 @@ absl::Status PlanNamespaces(Connection* connection, const Caller& caller,
     }
     if (to != target.namespaces.end()) {
       PANDO_RETURN_IF_ERROR(
-          CheckExistingNamespace(from, *to, source.cluster == target.cluster, plan));
+          CheckExistingNamespace(from, *to, NameOneEnsemble(source.cluster, target.cluster), plan));
       continue;
     }
     const std::string outside = path + " in the target is in none of yours";

@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/copy/copy.h"
 #include "cli/copy/quota_plan.h"
 #include "cli/copy/take_back.h"
@@ -46,7 +47,7 @@ absl::Status PlanToReset(Connection* connection, const subtree::Moment& moment, 
   // A backup without the subtree is more likely the wrong file than a request to delete it.
   read.may_be_missing = moment.backup.empty();
   PANDO_RETURN_IF_ERROR(subtree::ReadTreeAt(connection, plan->top, moment, read, &plan->source));
-  if (plan->source.origin.cluster != ClusterIdText(connection->cluster())) {
+  if (!NameOneEnsemble(plan->source.origin.cluster, ClusterIdText(connection->cluster()))) {
     plan->warnings.push_back("the backup is of another ensemble, " + plan->source.origin.cluster);
   }
   if (moment.backup.empty())

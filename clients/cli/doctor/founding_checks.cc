@@ -9,6 +9,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
 #include "cli/ensemble/comparison.h"
@@ -51,6 +52,15 @@ std::string AdviceOnForming(const StatesById& servers) {
     return "The ensemble has existed, and its data is missing here. Check that the volumes are "
            "mounted, start the other servers, and name them all in --endpoints. If none has the "
            "data, run `pando restore FILE` (docs/disaster-recovery.md).";
+  }
+  const auto names_same = [&](const auto& setting) {
+    return NameOneEnsemble(setting.first, settings.begin()->first);
+  };
+  if (settings.size() > 1 && std::ranges::all_of(settings, names_same)) {
+    return "The ensemble has been restored before, so it has had data. Check that the volumes are "
+           "mounted. If the data is lost, run `pando restore FILE`. To begin empty instead, give "
+           "all "
+           "servers the same --cluster-id, and run `pando bootstrap`.";
   }
   if (settings.size() > 1) {
     return absl::StrCat("Give all servers the same --cluster-id. It is ", DifferenceText(settings),

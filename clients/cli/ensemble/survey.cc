@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "pando/client/internal/resolver.h"
 
@@ -104,7 +105,9 @@ Survey TakeSurvey(const Connection& connection, const v1::StatusResponse& first,
       });
   if (!has_answered_again) survey.answers.insert(survey.answers.begin(), {"", true, first});
   for (const Survey::Answer& answer : survey.answers) {
-    if (survey.cluster == 0 && answer.is_endpoint) survey.cluster = answer.cluster();
+    const bool is_meant =
+        connection.cluster() == 0 || NameOneEnsemble(connection.cluster(), answer.cluster());
+    if (survey.cluster == 0 && answer.is_endpoint && is_meant) survey.cluster = answer.cluster();
   }
   // The first server may have known no members, or not all of them.
   for (const Survey::Answer* answer : survey.OfEnsemble()) surveyor.AskMembersOf(answer->status);
@@ -123,6 +126,7 @@ ConnectionOptions OptionsForAnyServer(const Connection& connection, const std::s
   ConnectionOptions options = connection.OptionsForMember(address, connection.options().timeout);
   if (!tls_server_name.empty()) options.tls.server_name = tls_server_name;
   options.cluster = 0;
+  options.is_cluster_typed = false;
   options.min_revision = 0;
   options.linearizable = false;
   options.root.clear();

@@ -17,6 +17,7 @@
 #include "base/host_port.h"
 #include "base/status.h"
 #include "cli/backup/rclone.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/files/files.h"
 #include "cli/output/output.h"
 #include "cli/process/child.h"
@@ -57,9 +58,22 @@ bool IsThisMachine(const std::string& host) {
   return is_own;
 }
 
+// A rehearsal has the id of a successor too, but another address.
 bool IsSameServer(const std::string& config, const std::string& other) {
-  return FindSetting(config, "cluster-id") == FindSetting(other, "cluster-id") &&
-         FindSetting(config, "id") == FindSetting(other, "id");
+  const auto agree = [&](const char* name) {
+    return FindSetting(config, name) == FindSetting(other, name);
+  };
+  const bool is_restored =
+      agree("advertise-peer") &&
+      NameOneEnsemble(FindSetting(config, "cluster-id"), FindSetting(other, "cluster-id"));
+  return agree("id") && (agree("cluster-id") || is_restored);
+}
+
+// The two configurations of one server may name its ensemble by different ids.
+bool HaveSameSettings(const std::string& config, const std::string& other) {
+  Settings settings = ParseSettings(config);
+  if (IsSameServer(config, other)) settings["cluster-id"] = FindSetting(other, "cluster-id");
+  return settings == ParseSettings(other);
 }
 
 // A configuration may be replaced only if no server has used it. An empty data directory alone does
@@ -261,7 +275,9 @@ absl::Status RestartWithChanges(const InstallOptions& options, const Installatio
                                 gid_t group) {
   const Settings changes = ParseSettings(facts.changes);
   Settings all = changes;
-  for (const char* name : {"id", "cluster-id"}) all[name] = FindSetting(facts.offered, name);
+  if (!IsSameServer(facts.offered, facts.installed)) {
+    for (const char* name : {"id", "cluster-id"}) all[name] = FindSetting(facts.offered, name);
+  }
   PANDO_RETURN_IF_ERROR(InstallText(kServerConfigFile, WithSettings(facts.installed, all), group));
   if (facts.unit == kMovedUnit) {
     PANDO_RETURN_IF_ERROR(WriteDropIn(kMovedUnit, kMovedDropIn,
@@ -319,7 +335,7 @@ absl::Status Install(const InstallOptions& options) {
   // The timer saves the first backup as soon as the ensemble serves.
   PANDO_RETURN_IF_ERROR(Systemctl("start pando-backup.timer"));
   if (facts->has_server && !IsPresent(In(options.folder, kChangesFile)) &&
-      ParseSettings(facts->installed) != ParseSettings(*config)) {
+      !HaveSameSettings(facts->installed, *config)) {
     Note(absl::StrCat(In(kInstalledFolder, kServerConfigFile), " differs from the one in ",
                       options.folder, ", and was kept"));
   }

@@ -54,6 +54,12 @@ absl::Status CheckFolderOfService(const char* option, const std::string& dir) {
 
 }  // namespace
 
+std::string ClusterIdInSubject(const std::string& subject) {
+  const std::string before = ",O=" + Layout().Organization();
+  const size_t at = subject.rfind(before);
+  return at == std::string::npos ? "" : subject.substr(at + before.size());
+}
+
 bool HasOnly(const std::string& text, std::string_view punctuation) {
   return std::ranges::all_of(text, [&](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||

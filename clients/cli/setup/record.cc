@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/output/output.h"
 #include "cli/setup/layout.h"
 
@@ -28,7 +29,8 @@ absl::StatusOr<Record> RecordOfJson(const Json& json, const std::string& cluster
     one.at("digest").get_to(application.digest);
     one.at("secret_namespace").get_to(application.secret_namespace);
   }
-  if (json.at("cluster_id") == cluster_id) json.at("hosts").get_to(record.hosts);
+  if (NameOneEnsemble(json.at("cluster_id").get<std::string>(), cluster_id))
+    json.at("hosts").get_to(record.hosts);
   return record;
 }
 

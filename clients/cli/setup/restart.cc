@@ -2,6 +2,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/connection/health.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/withdrawals.h"
@@ -45,7 +46,7 @@ absl::Status CheckHealthyVoters(const std::string& folder) {
   PANDO_RETURN_IF_ERROR(asked);
   Settings config = ParseSettings(ReadText(In(folder, kServerConfigFile)).value_or(""));
   if (absl::StrCat(status.header().server_id()) != config["id"] ||
-      ConfiguredClusterId(status) != config["cluster-id"]) {
+      !NameOneEnsemble(ConfiguredClusterId(status), config["cluster-id"])) {
     return absl::FailedPreconditionError("this machine has another server");
   }
   if (status.leader_id() == 0) return absl::FailedPreconditionError("the ensemble has no leader");

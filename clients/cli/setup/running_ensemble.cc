@@ -7,11 +7,15 @@
 
 #include "acl/scheme.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/survey.h"
 #include "cli/ensemble/withdrawals.h"
 #include "cli/output/output.h"
+#include "cli/setup/layout.h"
 #include "pando/v1/namespace.grpc.pb.h"
+#include "tls/certificate.h"
+#include "tls/pem.h"
 
 namespace pando::cli::setup {
 namespace {
@@ -32,6 +36,13 @@ absl::Status ListAllNamespaces(Connection* connection, std::map<std::string, v1:
   return absl::OkStatus();
 }
 
+// Returns "" unless the server has a certificate of `pando init`.
+std::string CertifiedClusterId(const RunningServer& server) {
+  if (!server.description.ok()) return "";
+  const auto chain = tls::ReadCertificates(server.description->certificate());
+  return chain.ok() ? ClusterIdInSubject(tls::Describe(chain->front().get()).subject) : "";
+}
+
 }  // namespace
 
 Settings RunningServer::settings() const {
@@ -49,6 +60,10 @@ absl::Status RunningEnsemble::Read() {
   PANDO_RETURN_IF_ERROR(AskStatus(&connection, &status));
   cluster_id = ConfiguredClusterId(status);
   DescribeMembers();
+  for (const auto& [id, server] : servers) {
+    const std::string certified = CertifiedClusterId(server);
+    if (NameOneEnsemble(certified, cluster_id)) cluster_id = certified;
+  }
   PANDO_RETURN_IF_ERROR(ListAllNamespaces(&connection, &namespaces));
 
   v1::GetRequest get;

@@ -38,7 +38,9 @@ struct RunningEnsemble {
   absl::Status WriteRecord(const Record& record);
 
   Connection connection;
-  std::string cluster_id;  // the configured one, which a restore does not change
+  // This is the id in the servers' certificates, or else the configured one. A restore changes
+  // neither, but an operator may configure the id of a successor afterwards.
+  std::string cluster_id;
   std::map<int64_t, RunningServer> servers;
   std::map<std::string, v1::Namespace> namespaces;  // by path
   std::string record_text;

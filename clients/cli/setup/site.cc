@@ -11,6 +11,7 @@
 #include "absl/strings/str_join.h"
 #include "base/host_port.h"
 #include "base/status.h"
+#include "cli/connection/cluster_id.h"
 #include "cli/connection/diagnosis.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/withdrawals.h"
@@ -40,7 +41,7 @@ absl::Status CheckProfileBelongs(const EnsembleFolder& folder, const std::string
   const auto certificate = FirstCertificateIn(tls::ReadPemFile(file).value_or(""));
   if (!certificate || !absl::StrContains(certificate->subject, ",O=Pando ") ||
       certificate->subject.ends_with(Authority::kTryOut) ||
-      certificate->subject.ends_with(folder.layout.Organization())) {
+      NameOneEnsemble(ClusterIdInSubject(certificate->subject), folder.layout.cluster_id)) {
     return absl::OkStatus();
   }
   return absl::InvalidArgumentError(absl::StrCat(
@@ -96,7 +97,7 @@ std::string FindMissedStep(const Trust& trust, const v1::DescribeServerResponse&
 }
 
 absl::Status CheckFolderBelongs(const EnsembleFolder& folder, const RunningEnsemble& running) {
-  if (running.cluster_id != folder.layout.cluster_id) {
+  if (!NameOneEnsemble(running.cluster_id, folder.layout.cluster_id)) {
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed, because ", folder.dir, " is the folder of the ensemble ",
                      folder.layout.cluster_id, ", and the servers belong to ", running.cluster_id));
