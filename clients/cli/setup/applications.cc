@@ -103,6 +103,33 @@ absl::StatusOr<std::string> OpenPlaintextPort(EnsembleFolder* folder) {
   return "The servers restart one at a time to open that port. " + HowToInstall(*folder);
 }
 
+// Sets the digest in the record. The application has the folder's password, so that one is kept
+// wherever a restore has left the record without a password or with a withdrawn one.
+absl::Status ChoosePassword(EnsembleFolder* folder, const ApplicationOptions& options,
+                            bool has_lost_password) {
+  const std::string& name = options.name;
+  std::string& digest = folder->record.applications.at(name).digest;
+  const absl::StatusOr<std::string> deployed = DigestInFolder(*folder, name);
+  if (!deployed.ok()) return deployed.status();
+  const bool is_outdated =
+      digest.empty() || WithdrawnUntil(folder->withdrawn.withdrawals(), digest) != 0;
+  if (is_outdated && !deployed->empty()) {
+    digest = *deployed;
+    Note(absl::StrCat(name, " keeps the password that it has in ", folder->dir));
+  } else if (has_lost_password || (options.wants_password && digest.empty())) {
+    PutNewPassword(folder, name);
+    Note(
+        absl::StrCat(name, " gets a new password; give it that one, because no earlier one works"));
+  } else if (!deployed->empty() && *deployed != digest) {
+    Note(absl::StrCat("the ensemble knows another password of ", name, " than the one in ",
+                      folder->dir, ", and keeps it; `pando withdraw ", name, "` makes a new one"));
+  } else if (options.wants_password) {
+    Note(absl::StrCat(name, " keeps its password; if that is lost, `pando withdraw ", name,
+                      "` makes a new one"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status CheckApplicationGetsIn(Site* site, const std::string& name) {
   Trust& trust = site->folder.trust;
   const auto file = FileInMemory(
@@ -164,16 +191,11 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   application.paths.insert(options.paths.begin(), options.paths.end());
   if (application.paths.empty()) application.paths = {"/" + name};
   if (!options.secret_namespace.empty()) application.secret_namespace = options.secret_namespace;
-  if (has_lost_password || (options.wants_password && application.digest.empty())) {
-    PutNewPassword(&folder, name);
-  } else if (options.wants_password) {
-    Note(absl::StrCat(name, " keeps its password; if that is lost, `pando withdraw ", name,
-                      "` makes a new one"));
-  }
   PANDO_RETURN_IF_ERROR(CheckNotNested(*site, application.paths));
   if (!is_open) PANDO_RETURN_IF_ERROR(ConfirmShuttingOut(site, application.paths, consent));
 
   if (was_revoked) PANDO_RETURN_IF_ERROR(WithdrawRevoked(site, name, consent));
+  PANDO_RETURN_IF_ERROR(ChoosePassword(&folder, options, has_lost_password));
   for (const std::string& path : application.paths) {
     if (!is_open || site->running->namespaces.contains(path))
       PANDO_RETURN_IF_ERROR(OpenNamespaceTo(site, path, name));
@@ -188,6 +210,16 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   PANDO_RETURN_IF_ERROR(IssueApplication(&folder, name));
   PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
   return site->Finish(WhereFilesAre(folder, name) + *advice);
+}
+
+absl::StatusOr<std::string> DigestInFolder(const EnsembleFolder& folder, const std::string& name) {
+  const absl::StatusOr<std::string> text =
+      ReadOptionalText(In(folder.dir, absl::StrCat("apps/", name, ".password")));
+  if (!text.ok()) return text.status();
+  const std::string password(base::TrimBlanks(*text));
+  if (!password.starts_with(name + ":")) return "";
+  const std::string digest = DigestFor(folder.settings, "digest:" + password);
+  return WithdrawnUntil(folder.withdrawn.withdrawals(), digest) == 0 ? digest : "";
 }
 
 void PutNewPassword(EnsembleFolder* folder, const std::string& name) {

@@ -22,6 +22,9 @@ absl::Status CheckApplicationOptions(const ApplicationOptions& options);
 // For an application that exists, this adds to what it has, and writes its files again.
 absl::Status AddApplication(Site* site, const ApplicationOptions& options, const Consent& consent);
 
+// Returns the digest of the password that the folder has for the application, or "" if it has none
+// or that is withdrawn. After a restore, this may be newer than the digest in the record.
+absl::StatusOr<std::string> DigestInFolder(const EnsembleFolder& folder, const std::string& name);
 // Gives the application a new password, in the record and in the folder.
 void PutNewPassword(EnsembleFolder* folder, const std::string& name);
 // Says where the application's new files are.

@@ -67,6 +67,11 @@ absl::Status WithdrawApplication(Site* site, const std::string& name) {
   const std::string digest = site->folder.record.applications.at(name).digest;
   std::vector<v1::Withdrawal> withdrawals = {CertificatesSoFar(*site, CommonNameOfApp(name))};
   if (!digest.empty()) withdrawals.push_back(WithdrawalOf(acl::kDigestScheme, digest));
+  // After a restore, `pando add-app` would otherwise admit the folder's password again.
+  const absl::StatusOr<std::string> deployed = DigestInFolder(site->folder, name);
+  if (!deployed.ok()) return deployed.status();
+  if (!deployed->empty() && *deployed != digest)
+    withdrawals.push_back(WithdrawalOf(acl::kDigestScheme, *deployed));
   PANDO_RETURN_IF_ERROR(SendWithdrawals(site, withdrawals));
   if (!digest.empty()) PANDO_RETURN_IF_ERROR(ReplacePassword(site, name));
   PANDO_RETURN_IF_ERROR(IssueApplication(&site->folder, name));
