@@ -4,12 +4,12 @@
 #ifndef PANDO_CLIENTS_CLI_BACKUP_ANCESTRY_H_
 #define PANDO_CLIENTS_CLI_BACKUP_ANCESTRY_H_
 
-#include <functional>
-#include <string_view>
+#include <cstdint>
 #include <vector>
 
 #include "absl/status/statusor.h"
 #include "base/time.h"
+#include "codec/backup_form.h"
 #include "model/ids.h"
 
 namespace pando::cli {
@@ -21,17 +21,23 @@ struct Ancestry {
   base::WallTime founded;
   std::vector<model::StorageId> storages;
   model::Revision revision;
+  // The stamp never goes back along one log, whatever the clocks do.
+  uint64_t stamp = 0;
 };
 
-using TakeBytes = std::function<absl::Status(std::string_view)>;
+using codec::TakeBytes;
 
-// `read` must pass the bytes of a backup to its argument, and stop with the error that this
-// returns. Only the start of the backup is read, up to the first node.
-absl::StatusOr<Ancestry> ReadAncestry(const std::function<absl::Status(const TakeBytes&)>& read);
+// Only the start of the backup is read, up to the first node. The messages of errors call the file
+// "it".
+absl::StatusOr<Ancestry> ReadAncestry(const codec::ReadBytes& read);
 
 // Returns OK if `backup` is an earlier state of the ensemble that `newest` shows, or the same
 // state. Otherwise the error says why it is not.
 absl::Status CheckIsAncestor(const Ancestry& backup, const Ancestry& newest);
+
+// Returns true if restores have led from the founding of `backup` to the ensemble of `later`. A
+// restore keeps the root with its ctime, and raises the cluster id.
+bool IsOfPredecessor(const Ancestry& backup, const Ancestry& later);
 
 }  // namespace pando::cli
 

@@ -29,14 +29,24 @@ absl::Status SaveBackupFile(Connection* connection, const std::string& path) {
   return SaveSnapshot(connection, SaveFrom::kEnsemble, path, &progress).status();
 }
 
+// Other suffixes are those of checksums, or of files that are still being written.
+std::string WithoutPackingSuffixes(const std::string& file) {
+  for (const std::string_view suffix : {".gz", ".zst", ".xz", ".bz2", ".lz4", ".zip", ".7z", ".tar",
+                                        ".tgz", ".b64", ".base64", ".age", ".gpg", ".enc"}) {
+    if (file.ends_with(suffix))
+      return WithoutPackingSuffixes(file.substr(0, file.size() - suffix.size()));
+  }
+  return file;
+}
+
 }  // namespace
 
 Destination::Destination(std::string location, Signals* signals)
     : location_(std::move(location)), is_remote_(IsRemote(location_)), signals_(signals) {}
 
-std::string Destination::PathOf(const BackupName& name) const {
+std::string Destination::PathOf(const std::string& file) const {
   const bool is_top = location_.ends_with('/') || (is_remote_ && location_.ends_with(':'));
-  return absl::StrCat(location_, is_top ? "" : "/", name.ToString());
+  return absl::StrCat(location_, is_top ? "" : "/", file);
 }
 
 absl::StatusOr<std::vector<std::string>> Destination::ListFiles() const {
@@ -44,7 +54,7 @@ absl::StatusOr<std::vector<std::string>> Destination::ListFiles() const {
   if (is_remote_) {
     std::string lines;
     const absl::Status listed =
-        RunRclone({"lsf", "--files-only", "--include=pando-*.snapshot", "--", location_}, signals_,
+        RunRclone({"lsf", "--files-only", "--include=pando-*.snapshot*", "--", location_}, signals_,
                   [&lines](std::string_view part) {
                     lines += part;
                     return absl::OkStatus();
@@ -83,7 +93,7 @@ absl::Status Destination::Save(Connection* connection, const BackupName& name) c
     } else if (errno != EEXIST) {
       return LocalError("cannot create", location_, errno);
     }
-    return SaveBackupFile(connection, PathOf(name));
+    return SaveBackupFile(connection, PathOf(name.ToString()));
   }
   const char* const temporary = std::getenv("TMPDIR");
   const std::string parent = temporary != nullptr && *temporary != '\0' ? temporary : "/tmp";
@@ -100,25 +110,41 @@ absl::Status Destination::Save(Connection* connection, const BackupName& name) c
   return RunRclone({"copy", "--", folder, location_}, signals_);
 }
 
-absl::Status Destination::Read(const BackupName& name, const TakeBytes& take) const {
-  if (!is_remote_) return ReadInParts(PathOf(name), take);
-  return RunRclone({"cat", "--", PathOf(name)}, signals_, take);
+absl::Status Destination::Read(const std::string& file, const TakeBytes& take) const {
+  if (!is_remote_) return ReadInParts(PathOf(file), take);
+  return RunRclone({"cat", "--", PathOf(file)}, signals_, take);
 }
 
 absl::StatusOr<Ancestry> Destination::AncestryOf(const BackupName& name) const {
-  return ReadAncestry([&](const TakeBytes& take) { return Read(name, take); });
+  return ReadAncestry([&](const TakeBytes& take) { return Read(name.ToString(), take); });
+}
+
+absl::StatusOr<std::vector<StoredBackup>> Destination::ListAll() const {
+  const absl::StatusOr<std::vector<std::string>> files = ListFiles();
+  if (!files.ok()) return files.status();
+  std::vector<StoredBackup> backups;
+  for (const std::string& file : *files) {
+    const std::optional<BackupName> name = BackupName::Parse(WithoutPackingSuffixes(file));
+    if (!name) continue;
+    const absl::StatusOr<Ancestry> ancestry =
+        ReadAncestry([&](const TakeBytes& take) { return Read(file, take); });
+    if (absl::IsCancelled(ancestry.status())) return ancestry.status();
+    backups.push_back({PathOf(file), *name, ancestry});
+  }
+  return backups;
 }
 
 absl::Status Destination::Verify(const BackupName& name) const {
   SnapshotCheck check(name.ToString());
-  PANDO_RETURN_IF_ERROR(Read(name, [&check](std::string_view part) { return check.Feed(part); }));
+  PANDO_RETURN_IF_ERROR(
+      Read(name.ToString(), [&check](std::string_view part) { return check.Feed(part); }));
   const absl::StatusOr<SnapshotFacts> facts = check.Finish();
   if (!facts.ok() || facts->header.cluster.value() == name.cluster) return facts.status();
   return absl::DataLossError(name.ToString() + " is a backup of another ensemble");
 }
 
 absl::Status Destination::Delete(const BackupName& name) const {
-  const std::string path = PathOf(name);
+  const std::string path = PathOf(name.ToString());
   if (is_remote_) return RunRclone({"deletefile", "--", path}, signals_);
   return ::unlink(path.c_str()) == 0 ? absl::OkStatus() : LocalError("cannot delete", path, errno);
 }

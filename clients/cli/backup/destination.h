@@ -1,7 +1,7 @@
 // A Destination is where the job keeps backups: a folder of this machine, or one that rclone
 // reaches.
 //
-// Invariant: it lists and deletes only files whose names the job gives (retention.h).
+// Invariant: it deletes only files whose names the job gives (retention.h).
 //
 // Only the main thread uses it.
 #ifndef PANDO_CLIENTS_CLI_BACKUP_DESTINATION_H_
@@ -12,6 +12,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/backup/ancestry.h"
+#include "cli/backup/choice.h"
 #include "cli/backup/retention.h"
 #include "cli/connection/connection.h"
 #include "cli/process/signals.h"
@@ -33,11 +34,13 @@ class Destination {
   absl::StatusOr<Ancestry> AncestryOf(const BackupName& name) const;
   absl::Status Delete(const BackupName& name) const;
 
-  std::string PathOf(const BackupName& name) const;
-  absl::StatusOr<std::vector<std::string>> ListFiles() const;
+  // Returns the backups of all ensembles and tags, also those that were packed afterwards.
+  absl::StatusOr<std::vector<StoredBackup>> ListAll() const;
 
  private:
-  absl::Status Read(const BackupName& name, const TakeBytes& take) const;
+  std::string PathOf(const std::string& file) const;
+  absl::StatusOr<std::vector<std::string>> ListFiles() const;
+  absl::Status Read(const std::string& file, const TakeBytes& take) const;
 
   const std::string location_;
   const bool is_remote_;

@@ -7,9 +7,13 @@
 #include <cerrno>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
+#include <filesystem>
 
 #include "absl/cleanup/cleanup.h"
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
+#include "base/read_file.h"
 #include "base/status.h"
 #include "cli/files/files.h"
 #include "cli/process/child.h"
@@ -18,6 +22,7 @@ namespace pando::cli {
 namespace {
 
 constexpr size_t kRcloneReadBytes = size_t{64} << 10;
+constexpr size_t kRcloneConfigBytesMax = size_t{1} << 20;
 
 absl::Status ReadRcloneOutput(int fd, Signals* signals,
                               const std::function<absl::Status(std::string_view)>& take) {
@@ -30,6 +35,17 @@ absl::Status ReadRcloneOutput(int fd, Signals* signals,
     PANDO_RETURN_IF_ERROR(take({buffer.data(), static_cast<size_t>(size)}));
   }
   return absl::CancelledError("interrupted while rclone was running");
+}
+
+bool RcloneKnows(const std::string& remote) {
+  Signals signals;
+  std::string lines = "\n";
+  const absl::Status listed =
+      RunRclone({"listremotes", "--quiet"}, &signals, [&](std::string_view part) {
+        lines += part;
+        return absl::OkStatus();
+      });
+  return listed.ok() && absl::StrContains(lines, "\n" + remote + ":");
 }
 
 }  // namespace
@@ -47,6 +63,20 @@ absl::Status CheckHasNoKeys(const char* option, std::string_view location) {
       option,
       " must be REMOTE:FOLDER, and neither a URL nor a remote with parameters, because `ps` and "
       "logs would show their keys: define the remote in rclone's configuration file"));
+}
+
+void FindRcloneConfig(const std::string& location, const std::string& profile) {
+  if (!IsRemote(location) || std::getenv("RCLONE_CONFIG") != nullptr) return;
+  const std::string remote = location.substr(0, location.find(':'));
+  std::vector<std::string> files = {"/etc/pando/rclone.conf"};
+  if (!profile.empty())
+    files.insert(files.begin(), std::filesystem::path(profile).replace_filename("rclone.conf"));
+  for (const std::string& file : files) {
+    const std::string text = base::ReadTextFile(file, kRcloneConfigBytesMax).value_or("");
+    if (!absl::StrContains(text, "[" + remote + "]")) continue;
+    if (!RcloneKnows(remote)) ::setenv("RCLONE_CONFIG", file.c_str(), /*replace=*/1);
+    return;
+  }
 }
 
 absl::Status RunRclone(const std::vector<std::string>& arguments, Signals* signals,

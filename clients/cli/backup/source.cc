@@ -5,44 +5,33 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
-#include <optional>
 #include <system_error>
+#include <utility>
 #include <vector>
 
-#include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/backup/destination.h"
 #include "cli/backup/rclone.h"
-#include "cli/ensemble/restore_plan.h"
 #include "cli/files/files.h"
 
 namespace pando::cli {
 namespace {
 
-absl::StatusOr<std::string> FindNewestBackup(const std::string& location, uint64_t cluster) {
-  Signals signals;
-  const Destination folder(location, &signals);
-  const absl::StatusOr<std::vector<std::string>> files = folder.ListFiles();
-  if (!files.ok()) return files.status();
-  std::optional<BackupName> newest;
-  for (const std::string& file : *files) {
-    const std::optional<BackupName> name = BackupName::Parse(file);
-    if (!name || !AreRelated(name->cluster, cluster)) continue;
-    if (newest && !AreRelated(name->cluster, newest->cluster)) {
-      return absl::FailedPreconditionError(location +
-                                           " has backups of several ensembles: name a file");
-    }
-    if (!newest || name->time > newest->time) newest = name;
-  }
-  if (newest) return folder.PathOf(*newest);
-  return absl::FailedPreconditionError(
-      location + " has no backup that `pando backup` has saved of this ensemble: name a file");
-}
-
 // A local name wins, because people put the time of day into the names of files.
 bool NeedsRclone(const std::string& location) {
   std::error_code error;
   return IsRemote(location) && !std::filesystem::exists(location, error);
+}
+
+absl::StatusOr<std::string> FindNewestBackup(const std::string& location,
+                                             const RestoreTarget& target) {
+  Signals signals;
+  // A Destination would take a local name with a colon for a remote.
+  const bool is_mistakable = IsRemote(location) && !NeedsRclone(location);
+  absl::StatusOr<std::vector<StoredBackup>> backups =
+      Destination(is_mistakable ? "./" + location : location, &signals).ListAll();
+  if (!backups.ok()) return backups.status();
+  return ChooseBackup(location, *std::move(backups), target);
 }
 
 // For a file, rclone lists its name alone. It takes a missing object for an empty folder.
@@ -62,11 +51,12 @@ absl::StatusOr<bool> IsBackupFolder(const std::string& location) {
 
 }  // namespace
 
-absl::StatusOr<BackupSource> BackupSource::Open(const std::string& location, uint64_t cluster) {
+absl::StatusOr<BackupSource> BackupSource::Open(const std::string& location,
+                                                const RestoreTarget& target) {
   const absl::StatusOr<bool> is_folder = IsBackupFolder(location);
   if (!is_folder.ok()) return is_folder.status();
   const absl::StatusOr<std::string> name =
-      *is_folder ? FindNewestBackup(location, cluster) : location;
+      *is_folder ? FindNewestBackup(location, target) : location;
   if (!name.ok()) return name.status();
   BackupSource source;
   source.name_ = *name;
@@ -91,21 +81,21 @@ absl::Status BackupSource::OpenFile() {
   if (fd < 0) return LocalError("cannot create", copy, errno);
   ::unlink(copy.c_str());
   file_.reset(::fdopen(fd, "w+b"));
-  // An endless input that is no backup must not fill the disk.
-  SnapshotCheck check(name_ == "-" ? "the standard input" : name_);
-  const TakeBytes keep = [&](std::string_view part) {
-    const absl::Status sound = check.Feed(part);
-    return sound.ok() ? WriteAll(fd, copy, part) : sound;
+  const auto fetch = [&](const TakeBytes& take) {
+    if (!NeedsRclone(name_)) return ReadInParts(name_, take);
+    Signals signals;
+    return RunRclone({"cat", "--", name_}, &signals, take);
   };
-  if (!NeedsRclone(name_)) return ReadInParts(name_, keep);
-  Signals signals;
-  return RunRclone({"cat", "--", name_}, &signals, keep);
+  // Only a backup is passed on, so an endless input of another kind does not fill the disk.
+  return codec::UnpackBackup(name_ == "-" ? "the standard input" : name_, fetch,
+                             [&](std::string_view part) { return WriteAll(fd, copy, part); });
 }
 
 absl::Status BackupSource::Read(const TakeBytes& take) const {
   const int fd = ::fileno(file_.get());
   if (::lseek(fd, 0, SEEK_SET) < 0) return LocalError("cannot read", name_, errno);
-  return ReadInParts(fd, name_, take);
+  return codec::UnpackBackup(
+      name_, [&](const TakeBytes& unpack) { return ReadInParts(fd, name_, unpack); }, take);
 }
 
 }  // namespace pando::cli

@@ -2,13 +2,13 @@
 #ifndef PANDO_CLIENTS_CLI_BACKUP_SOURCE_H_
 #define PANDO_CLIENTS_CLI_BACKUP_SOURCE_H_
 
-#include <cstdint>
 #include <cstdio>
 #include <memory>
 #include <string>
 
 #include "absl/status/statusor.h"
 #include "cli/backup/ancestry.h"
+#include "cli/backup/choice.h"
 #include "cli/snapshot/snapshot_check.h"
 
 namespace pando::cli {
@@ -16,12 +16,14 @@ namespace pando::cli {
 class BackupSource {
  public:
   // `location` is a file or a folder, local or of rclone, or "-" for the standard input. A folder
-  // stands for its newest backup of the ensemble `cluster`, which may be 0 if it is unknown. All
+  // stands for its newest backup, if it is clear which that is (choice.h). All
   // but a local file pass through TMPDIR.
-  static absl::StatusOr<BackupSource> Open(const std::string& location, uint64_t cluster);
+  static absl::StatusOr<BackupSource> Open(const std::string& location,
+                                           const RestoreTarget& target);
 
   const std::string& name() const { return name_; }
   const SnapshotFacts& facts() const { return facts_; }
+  // Passes the backup itself to `take`, also if its file is compressed.
   absl::Status Read(const TakeBytes& take) const;
 
  private:

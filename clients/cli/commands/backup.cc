@@ -69,6 +69,7 @@ absl::Status RunBackup(const Globals& globals, const BackupArguments& arguments)
   BackupJob job = arguments.job;
   job.age_max = arguments.age_max.value_or(interval + kBackupGrace);
   job.waits = job.waits || arguments.interval;
+  FindRcloneConfig(job.to, globals.profile);
   Signals signals;
   // Each run connects anew, because a restore gives the ensemble another id.
   const auto run = [&] {

@@ -11,9 +11,11 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/backup/rclone.h"
 #include "cli/backup/source.h"
 #include "cli/commands/command.h"
 #include "cli/commands/confirmation.h"
+#include "cli/doctor/restore_warnings.h"
 #include "cli/ensemble/comparison.h"
 #include "cli/ensemble/restore_plan.h"
 #include "cli/ensemble/succession.h"
@@ -165,6 +167,7 @@ absl::Status CheckAllEmpty(const RestorePlan& plan) {
 
 absl::Status RunRestore(const Globals& globals, const RestoreArguments& arguments) {
   const Format format = globals.FormatOr(Format::kTable);
+  FindRcloneConfig(arguments.from, globals.profile);
   const absl::StatusOr<RestorePlan> plan = FetchRestorePlan(globals, arguments);
   if (!plan.ok()) return plan.status();
   if (arguments.if_empty && plan->cluster() != 0) {
@@ -173,9 +176,11 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
   }
   if (arguments.if_empty) PANDO_RETURN_IF_ERROR(CheckAllEmpty(*plan));
   const absl::StatusOr<BackupSource> backup =
-      BackupSource::Open(arguments.from, IntendedCluster(*plan));
+      BackupSource::Open(arguments.from, {IntendedCluster(*plan), plan->cluster() != 0});
   if (!backup.ok()) return backup.status();
-  std::fputs(RestorePlanText(*plan, *backup).c_str(), stderr);
+  const auto warnings = doctor::WarnOfRestore(globals.ConnectWithoutRoot(), *plan, *backup);
+  if (!warnings.ok()) return warnings.status();
+  std::fputs((RestorePlanText(*plan, *backup) + *warnings).c_str(), stderr);
   if (!arguments.yes && !arguments.if_empty) {
     if (!CanAskUser())
       return absl::FailedPreconditionError("nothing was changed; to confirm, add --yes");

@@ -21,12 +21,6 @@ bool MatchesEveryone(const model::Identity& identity) {
          (identity.scheme == acl::kIpScheme && identity.id.ends_with("/0"));
 }
 
-bool LetsEveryoneWrite(const model::Acl& acl) {
-  return std::ranges::any_of(acl, [](const model::AclEntry& entry) {
-    return MatchesEveryone(entry.identity) && (entry.permissions & ~uint32_t{model::kRead}) != 0;
-  });
-}
-
 void AddMembersOf(const model::Namespace& space, TreeAccess* access) {
   bool is_open = false;
   for (const auto& [identity, role] : space.members) {
@@ -48,6 +42,12 @@ void AddOpenNode(const std::string& path, TreeAccess* access) {
 }
 
 }  // namespace
+
+bool LetsEveryoneWrite(const model::Acl& acl) {
+  return std::ranges::any_of(acl, [](const model::AclEntry& entry) {
+    return MatchesEveryone(entry.identity) && (entry.permissions & ~uint32_t{model::kRead}) != 0;
+  });
+}
 
 absl::StatusOr<TreeAccess> ReadTreeAccess(Connection* connection) {
   TreeAccess access;

@@ -8,6 +8,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
+#include "model/acl.h"
 
 namespace pando::cli::doctor {
 
@@ -25,6 +26,8 @@ struct TreeAccess {
   // The caller may not read some nodes, or the members of some namespaces.
   bool is_partial = false;
 };
+
+bool LetsEveryoneWrite(const model::Acl& acl);
 
 // Walks the whole tree without its data, in bounded memory. REQUIRES: `connection` has no root.
 absl::StatusOr<TreeAccess> ReadTreeAccess(Connection* connection);

@@ -1,0 +1,83 @@
+#include "cli/backup/choice.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_join.h"
+#include "cli/connection/cluster_id.h"
+#include "cli/output/output.h"
+#include "model/lineage.h"
+
+namespace pando::cli {
+namespace {
+
+// Returns true if `later` makes `backup` an earlier one of its line.
+bool Supersedes(const StoredBackup& later, const StoredBackup& backup) {
+  const auto rank = [](const StoredBackup& one) {
+    return std::tuple(one.ancestry.ok() ? one.ancestry->revision.value() : 0, one.name.time,
+                      one.path);
+  };
+  if (rank(later) <= rank(backup)) return false;
+  // A file that cannot be read may be of any line. The last one of each id stands for the others.
+  if (!later.ancestry.ok() || !backup.ancestry.ok())
+    return !later.ancestry.ok() && !backup.ancestry.ok() &&
+           later.name.cluster == backup.name.cluster;
+  if (CheckIsAncestor(*backup.ancestry, *later.ancestry).ok()) return true;
+  // An ensemble that still saves backups after its successor has not been replaced by it: the
+  // successor was a rehearsal, or was given up. A wrong clock can thus only cause a question.
+  return IsOfPredecessor(*backup.ancestry, *later.ancestry) && backup.name.time <= later.name.time;
+}
+
+std::string DescribeStored(const StoredBackup& backup) {
+  if (!backup.ancestry.ok())
+    return absl::StrCat(backup.path, " (", backup.ancestry.status().message(), ")");
+  return absl::StrCat(backup.path, " (cluster ", ClusterIdText(backup.ancestry->cluster.value()),
+                      ", founded ", TimeText(backup.ancestry->founded.ms), ", revision ",
+                      backup.ancestry->revision.value(), ")");
+}
+
+// Returns why the only line of a folder is not taken without a question, or "".
+std::string DoubtAboutLine(const StoredBackup& newest, const RestoreTarget& target) {
+  if (!newest.ancestry.ok()) return "has no backup that can be read";
+  const model::ClusterId cluster = newest.ancestry->cluster;
+  if (target.cluster != 0 && !NameOneEnsemble(cluster.value(), target.cluster))
+    return "has no backup that `pando backup` has saved of this ensemble";
+  if (target.has_data && !model::IsOrReplaces(model::ClusterId(target.cluster), cluster))
+    return "ends with the backups of a restored ensemble that is not the one of these servers";
+  return "";
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> ChooseBackup(const std::string& folder,
+                                         std::vector<StoredBackup> backups,
+                                         const RestoreTarget& target) {
+  if (backups.empty()) {
+    return absl::FailedPreconditionError(
+        folder + " has no backup that `pando backup` has saved: name a file");
+  }
+  // In this order, the search for a later backup mostly ends at the first one.
+  std::ranges::sort(backups, std::greater(), &StoredBackup::path);
+  std::vector<const StoredBackup*> newest;
+  std::vector<std::string> descriptions;
+  for (const StoredBackup& backup : backups) {
+    const auto is_later = [&](const StoredBackup& other) { return Supersedes(other, backup); };
+    if (std::ranges::any_of(backups, is_later)) continue;
+    newest.push_back(&backup);
+    descriptions.push_back(DescribeStored(backup));
+  }
+  const std::string doubt =
+      newest.size() == 1
+          ? DoubtAboutLine(*newest.front(), target)
+          : "has several lines of backups, as after an ensemble was set up again, and the latest "
+            "one may be empty";
+  if (doubt.empty()) return newest.front()->path;
+  return absl::FailedPreconditionError(
+      absl::StrCat("nothing was changed, because ", folder, " ", doubt,
+                   ". Name a file; `pando snapshot inspect` shows how many nodes it has. The "
+                   "newest of each line: ",
+                   absl::StrJoin(descriptions, "; ")));
+}
+
+}  // namespace pando::cli

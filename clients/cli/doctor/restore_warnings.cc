@@ -1,0 +1,142 @@
+#include "cli/doctor/restore_warnings.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+
+#include "absl/strings/str_cat.h"
+#include "absl/strings/str_replace.h"
+#include "acl/scheme.h"
+#include "cli/doctor/tree_access.h"
+#include "cli/ensemble/ensemble_status.h"
+#include "cli/subtree/reads.h"
+#include "codec/record.h"
+#include "codec/snapshot.h"
+#include "codec/withdrawals.h"
+#include "tls/certificate.h"
+#include "tls/pem.h"
+
+namespace pando::cli::doctor {
+namespace {
+
+struct RulesOfBackup {
+  bool has_open_root = false;
+  model::Withdrawals withdrawals;
+  uint64_t machine_version = 0;
+};
+
+absl::StatusOr<RulesOfBackup> ReadRulesOfBackup(const BackupSource& backup) {
+  const std::string root_key = codec::NodeKey("/");
+  const std::string withdrawals_key = codec::NodeKey(model::kWithdrawalsPath);
+  const std::string version_key = codec::ScalarKey(codec::kVersionScalar);
+  RulesOfBackup rules;
+  // A backup has its ACLs before its nodes.
+  std::map<codec::AclId, bool> is_open = {{0, true}};
+  codec::SnapshotDecoder decoder([&](std::string_view key, std::string_view value) {
+    model::Acl acl;
+    codec::NodeRecord node;
+    uint64_t version = 0;
+    if (const auto id = codec::ParseAclKey(key); id && codec::DecodeAcl(value, &acl)) {
+      is_open[*id] = LetsEveryoneWrite(acl);
+    } else if (key == version_key && codec::DecodeNumber(value, &version)) {
+      rules.machine_version = version;
+    } else if (key == root_key && codec::DecodeNode(value, &node)) {
+      rules.has_open_root = is_open[node.acl];
+    } else if (key == withdrawals_key && codec::DecodeNode(value, &node)) {
+      rules.withdrawals =
+          codec::DecodeWithdrawals(node.data.value_or("")).value_or(model::Withdrawals());
+    }
+    return absl::OkStatus();
+  });
+  PANDO_RETURN_IF_ERROR(backup.Read([&](std::string_view part) { return decoder.Feed(part); }));
+  return rules;
+}
+
+ConnectionOptions OptionsForPlanned(const Connection& connection, const Survey::Answer& server) {
+  ConnectionOptions options =
+      OptionsForAnyServer(connection, server.address, server.tls_server_name);
+  options.warn_of_stale_reads = false;
+  return options;
+}
+
+std::optional<tls::Certificate> AskCertificate(const ConnectionOptions& options) {
+  v1::DescribeServerResponse server;
+  const absl::Status asked =
+      Connection(options).Call(CallKind::kRead, &v1::ClusterService::Stub::DescribeServer,
+                               v1::DescribeServerRequest(), &server);
+  if (!asked.ok()) return std::nullopt;
+  const auto chain = tls::ReadCertificates(server.certificate());
+  return chain.ok() ? std::optional(tls::Describe(chain->front().get())) : std::nullopt;
+}
+
+std::map<int64_t, tls::Certificate> CertificatesOfServers(const Connection& connection,
+                                                          const RestorePlan& plan) {
+  std::map<int64_t, tls::Certificate> certificates;
+  for (const auto& [id, server] : plan.servers) {
+    if (const auto found = AskCertificate(OptionsForPlanned(connection, server)))
+      certificates[id] = *found;
+  }
+  if (certificates.empty()) return certificates;
+  // The certificates of `pando init` are issued together, and differ in the id of their server.
+  const auto [known_id, known] = *certificates.begin();
+  const auto name_of = [](int64_t id) { return absl::StrCat("CN=server-", id, ","); };
+  if (!known.subject.starts_with(name_of(known_id))) return certificates;
+  for (const int64_t id : plan.silent) {
+    certificates[id] = known;
+    certificates[id].subject =
+        absl::StrReplaceAll(known.subject, {{name_of(known_id), name_of(id)}});
+  }
+  return certificates;
+}
+
+bool WithdrawsCertificate(const model::Withdrawals& all, const tls::Certificate& certificate) {
+  return std::ranges::any_of(all, [&](const model::Withdrawal& one) {
+    return one.identity.scheme == acl::kX509Scheme && one.identity.id == certificate.subject &&
+           (one.issued_until_s == 0 || certificate.not_before.ms / 1'000 <= one.issued_until_s);
+  });
+}
+
+}  // namespace
+
+absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const RestorePlan& plan,
+                                          const BackupSource& backup) {
+  const absl::StatusOr<RulesOfBackup> rules = ReadRulesOfBackup(backup);
+  if (!rules.ok()) return rules.status();
+  // These two are asked only of a server with data. Without an answer, the root counts as closed.
+  absl::StatusOr<model::Acl> root;
+  absl::StatusOr<v1::ListMembersResponse> members;
+  if (plan.cluster() != 0) {
+    Connection first(OptionsForPlanned(connection, plan.servers.at(plan.first)));
+    root = FetchAcl(&first, "/");
+    members = FetchMembers(&first);
+  }
+  std::string text;
+  if (rules->has_open_root && !(root.ok() && LetsEveryoneWrite(*root))) {
+    text =
+        "- The backup's root is OPEN: every client that connects can then change it. To close it, "
+        "run\n  `pando acl set / world:anyone:r` afterwards, and see `pando doctor` for the rest "
+        "of the tree.\n";
+  }
+  if (!rules->withdrawals.empty()) {
+    for (const auto& [id, certificate] : CertificatesOfServers(connection, plan)) {
+      if (!WithdrawsCertificate(rules->withdrawals, certificate)) continue;
+      absl::StrAppend(&text, "- The backup SHUTS OUT server ", id,
+                      ", whose certificate it has as withdrawn. Replace that server first\n  by "
+                      "one with a new id (docs/disaster-recovery.md, Replace a host).\n");
+    }
+  }
+  if (!members.ok()) return text;
+  for (const v1::Member& member : members->members()) {
+    const auto version_max = static_cast<uint64_t>(member.machine_version_max());
+    if (version_max == 0 || version_max >= rules->machine_version) continue;
+    absl::StrAppend(&text, "- The backup SHUTS OUT server ", member.id(),
+                    " unless that runs a release with version ", rules->machine_version,
+                    " of the state machine.\n  It has reported version ", version_max,
+                    ", so upgrade it first.\n");
+  }
+  return text;
+}
+
+}  // namespace pando::cli::doctor
