@@ -191,6 +191,16 @@ class Forms(OneServer):
                     self.assertNotRegex(done.stderr, "damaged|not an intact")
 
 
+class Plan(OneServer):
+    def test_it_says_that_a_server_is_too_old_for_the_backup(self):
+        self.assertNotIn("SHUTS OUT", self.pando("restore", self.save(1), check=False).stderr)
+        newer = self.server(data_dir=self.folder / "newer")
+        newer.pandod = harness.BIN / "pandod_next"
+        newer.start().pando("snapshot", "save", self.folder / "newer.snapshot")
+        self.assertIn("SHUTS OUT server 1",
+                      self.pando("restore", self.folder / "newer.snapshot", check=False).stderr)
+
+
 class ConfiguredId(OneServer):
     def test_it_names_the_empty_servers_and_the_restored_ones(self):
         backup = self.save(1)
