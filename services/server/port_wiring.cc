@@ -64,6 +64,7 @@ absl::Status Server::StartSasl() {
 
 void Server::Reload() {
   if (audit_log_ != nullptr) audit_log_->Reopen();
+  ReloadWithdrawals();
   if (client_tls_ != nullptr) client_tls_->Reload();
   if (peer_tls_ != nullptr) peer_tls_->Reload();
   if (http_tls_ != nullptr) http_tls_->Reload();
@@ -85,6 +86,7 @@ absl::Status Server::StartHttp() {
          .peer_tls = peer_tls_ ? peer_tls_->current() : nullptr,
          .client_renewal_refused = client_tls_ && client_tls_->has_refused_files(),
          .peer_renewal_refused = peer_tls_ && peer_tls_->has_refused_files(),
+         .uninstalled_withdrawals = CountUninstalledWithdrawals(),
          .damage = damage_.summary(),
          .disk_warning_bytes = facts_.disk_warning_bytes.load(),
          .lost_write_refusals = metrics_.Get(Counter::kLostWriteRefusals),

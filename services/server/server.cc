@@ -49,7 +49,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
   server->checks_tls_change_ = !config.tls_optional.peer && restored == nullptr;
   server->peer_tls_ = std::move(peer_tls);
   PANDO_RETURN_IF_ERROR(server->StartTls());
-  server->withdrawals_.Load(config.data_dir);
+  PANDO_RETURN_IF_ERROR(server->LoadWithdrawals());
   PANDO_RETURN_IF_ERROR(server->StartSasl());
   PANDO_RETURN_IF_ERROR(server->StartHttp());
   PANDO_RETURN_IF_ERROR(server->Open(std::move(restored)));
@@ -63,6 +63,7 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
   server->StartCore();
   server->StartScrubber();
   server->zookeeper_->Start();
+  server->WatchWithdrawals();
   server->facts_.commands = server->zookeeper_.get();
   server->metrics_.SetSource(std::bind_front(&Server::CollectMetrics, server.get()));
   return server;
@@ -70,6 +71,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
 
 bool Server::Stop() {
   base::Log(base::Severity::kInfo, "stopping");
+  stopping_.Notify();
+  withdrawal_watcher_.reset();
   api_->BeginShutdown();
   serving_->BeginStop();
   const bool answered = core_->Stop(kAnswerTimeout);

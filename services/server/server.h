@@ -10,6 +10,7 @@
 #include <memory>
 #include <vector>
 
+#include "absl/synchronization/notification.h"
 #include "admin/http_server.h"
 #include "admin/metrics.h"
 #include "api/server.h"
@@ -17,6 +18,7 @@
 #include "audit/write_audit.h"
 #include "base/status.h"
 #include "config/config.h"
+#include "config/withdrawal_files.h"
 #include "data_dir/damage.h"
 #include "data_dir/recheck.h"
 #include "data_dir/restart.h"
@@ -58,8 +60,8 @@ class Server {
   // calls were cut off.
   bool Stop();
 
-  // Reopens the audit log and reloads the certificates and the SASL users. Not during or after
-  // Stop().
+  // Reopens the audit log and reloads the certificates, the withdrawals and the SASL users. Not
+  // during or after Stop().
   void Reload();
 
  private:
@@ -78,6 +80,11 @@ class Server {
   Server(const Config& config, Restart* restart);
   absl::Status StartTls();
   absl::Status StartSasl();
+  absl::Status LoadWithdrawals();
+  void ReloadWithdrawals();
+  void WatchWithdrawals();
+  // Returns how many withdrawals this server would forget if it lost its data.
+  size_t CountUninstalledWithdrawals() const;
   absl::StatusOr<model::Command> Withdraw(const model::Withdrawals& withdrawals);
   void Enforce(const model::Withdrawals& withdrawals);
   // Writes the withdrawals to the tree, unless that was tried a moment ago.
@@ -135,6 +142,7 @@ class Server {
   std::shared_ptr<tls::Watcher> peer_tls_;
   std::unique_ptr<tls::Watcher> http_tls_;
   std::unique_ptr<sasl::Authenticator> sasl_;  // null: not configured; outlives the ports
+  WithdrawalFiles withdrawal_files_{config_};
   WithdrawalRecord withdrawals_;
   io::Inbox inbox_;
   io::SharedNamespaces namespaces_;
@@ -161,6 +169,8 @@ class Server {
   std::unique_ptr<Recheck> recheck_;        // null: nothing could be put back at the start
   std::unique_ptr<CoreThread> core_;
   std::unique_ptr<Scrubber> scrubber_;  // null: it is turned off
+  absl::Notification stopping_;
+  std::unique_ptr<posix::Thread> withdrawal_watcher_;  // runs until `stopping_`
 };
 
 }  // namespace pando::server

@@ -6,11 +6,17 @@
 #include <vector>
 
 #include "acl/scheme.h"
+#include "acl/withdrawal.h"
+#include "base/log.h"
 #include "posix/clock.h"
+#include "posix/thread.h"
 #include "server/server.h"
 
 namespace pando::server {
 namespace {
+
+// The certificates are read just as often.
+constexpr absl::Duration kWithdrawalFilesInterval = absl::Seconds(5);
 
 // Returns null for a port without TLS.
 template <class Tls>
@@ -47,6 +53,36 @@ class IgnoredReplies : public io::ReplySink {
 
 }  // namespace
 
+absl::Status Server::LoadWithdrawals() {
+  withdrawals_.Load(config_.data_dir);
+  PANDO_RETURN_IF_ERROR(withdrawal_files_.Read());
+  withdrawals_.OnFiles(/*disk=*/nullptr, withdrawal_files_.all());
+  return absl::OkStatus();
+}
+
+void Server::ReloadWithdrawals() {
+  if (const absl::Status read = withdrawal_files_.Read(); !read.ok()) {
+    base::Log(base::Severity::kError,
+              "withdrawals cannot be reloaded: the known ones stay, but the next start would fail",
+              {{"error", static_cast<std::string>(read.message())}});
+  }
+  withdrawals_.OnFiles(opened_.disk.get(), withdrawal_files_.all());
+}
+
+// Kubernetes replaces the files of a Secret without a signal.
+void Server::WatchWithdrawals() {
+  withdrawal_watcher_ = std::make_unique<posix::Thread>("pando-withdrawn", [this] {
+    while (!stopping_.WaitForNotificationWithTimeout(kWithdrawalFilesInterval)) ReloadWithdrawals();
+  });
+}
+
+size_t Server::CountUninstalledWithdrawals() const {
+  const model::Withdrawals installed = withdrawal_files_.all();
+  model::Withdrawals others = withdrawals_.all();
+  std::erase_if(others, [&](const model::Withdrawal& one) { return acl::Covers(installed, one); });
+  return others.size();
+}
+
 // A connected peer may be the leader. If this server refused it at once, it could tell nobody.
 absl::StatusOr<model::Command> Server::Withdraw(const model::Withdrawals& withdrawals) {
   const base::Instant now = posix::Now();
@@ -61,7 +97,7 @@ void Server::Enforce(const model::Withdrawals& withdrawals) {
     if (port == nullptr || port->presented == nullptr) continue;
     port->presented->SetWithdrawn(WithdrawnSubjects(withdrawals));
   }
-  // The file is read before the ports exist.
+  // The files are read before the ports exist.
   if (api_ == nullptr) return;
   api_->OnWithdrawal();
   zookeeper_->OnWithdrawal();

@@ -41,6 +41,13 @@ class Init(unittest.TestCase):
                          ["pando-admin"])
         self.assertNotIn("pando-init-admin", str(one(docs, "Deployment", "pando-console")))
 
+    def test_the_servers_get_the_withdrawals_beside_their_ca(self):
+        pod = one(render_in_cluster(values=INIT), "StatefulSet")["spec"]["template"]["spec"]
+        (volume,) = (volume for volume in pod["volumes"] if volume["name"] == "tls")
+        self.assertEqual([source["secret"] for source in volume["projected"]["sources"]],
+                         [{"name": "pando-init-tls"},
+                          {"name": "pando-init-withdrawn", "optional": True}])
+
     def test_the_first_backup_follows_a_founding_and_precedes_an_adoption(self):
         self.assertIn(FIRST_BACKUP, hooks(render_in_cluster(values=INIT), "post-install"))
         adopting = render_in_cluster(running({}), flags=[UPGRADE], values=ADOPTED)

@@ -50,15 +50,43 @@ class Init(unittest.TestCase):
         return self.sandbox.start(namespace, self.sandbox.volume(namespace), words, {}, files,
                                   stdout=subprocess.DEVNULL).wait() == 0
 
-    def test_four_commands_and_a_rotation(self):
+    def install(self, values):
+        status, output = self.cluster.install(values)
+        self.assertEqual(status, 0, output)
+        self.cluster.wait_ready()
+
+    def set_up_with_shop(self):
+        """Returns the first Secrets and the values."""
         folder = self.sandbox.folder / "ensemble"
         subprocess.run([BIN / "pando", "init", "--kubernetes", "pando"], cwd=folder.parent,
                        check=True, stdout=subprocess.DEVNULL)
-        self.cluster.apply(documents((folder / "secrets.yaml").read_text()))
-        status, output = self.cluster.install(yaml.safe_load((folder / "values.yaml").read_text()))
-        self.assertEqual(status, 0, output)
-        self.cluster.wait_ready()
+        secrets = documents((folder / "secrets.yaml").read_text())
+        values = yaml.safe_load((folder / "values.yaml").read_text())
+        self.cluster.apply(secrets)
+        self.install(values)
         self.assertIsNone(self.apply("add-app", "shop"))
+        return secrets, values
+
+    def test_a_withdrawal_outlasts_the_cluster(self):
+        _, values = self.set_up_with_shop()
+        leaked = self.cluster.secrets["pando-app-shop"]
+        (job,) = (one for one in self.cluster.documents if one["kind"] == "CronJob")
+        backups = self.cluster.claims["pando-backup"]
+        for first in backups.glob("*.snapshot"):
+            first.unlink()
+        self.cluster.run_job("nightly", job["spec"]["jobTemplate"]["spec"]["template"]["spec"], 120)
+        (backup,) = backups.glob("*.snapshot")
+        self.assertIsNone(self.apply("withdraw", "shop"))
+        for name in list(self.cluster.pods):
+            self.cluster.delete_pod(name)
+        self.cluster.volumes.clear()
+        self.cluster.documents = []
+        self.install(values | {"restore": {"from": f"pvc://pando-backup/{backup.name}"}})
+        self.assertTrue(self.can_write(self.cluster.secrets["pando-app-shop"]))
+        self.assertFalse(self.can_write(leaked))
+
+    def test_four_commands_and_a_rotation(self):
+        first_secrets, _ = self.set_up_with_shop()
         first = self.cluster.secrets["pando-app-shop"]
         self.assertTrue(self.can_write(first))
         self.assertEqual(len(list(self.cluster.claims["pando-backup"].glob("*.snapshot"))), 1)
@@ -70,6 +98,17 @@ class Init(unittest.TestCase):
             self.assertTrue(self.can_write(self.cluster.secrets["pando-app-shop"]))
         wait_until(lambda: not self.findings(), "the end of the rotation")
         self.assertFalse(self.can_write(first))
+
+        newest = dict(self.cluster.secrets)
+        self.cluster.apply(first_secrets)
+        wait_until(lambda: all("CA that was withdrawn" in pod.log()
+                               for pod in self.cluster.pods.values()), "the refusal of the files")
+        self.assertFalse(self.can_write(first))
+        self.assertTrue(self.can_write(newest["pando-app-shop"]))
+        self.assertIsNone(self.apply("rotate-ca", "--at-once"))
+        wait_until(lambda: self.apply("renew") is None and
+                   self.cluster.secrets["pando-app-shop"] != newest["pando-app-shop"], "a renewal")
+        self.assertTrue(self.can_write(self.cluster.secrets["pando-app-shop"]))
         self.assertEqual({pod.restarts for pod in self.cluster.pods.values()}, {0})
 
 

@@ -85,9 +85,11 @@ class Reader:
     def wait_for_secrets(self) -> None:
         """Waits until the kubelet has given the pods the current files."""
         servers = self.kubectl("get", "pods", "-l", "app.kubernetes.io/component=server", "-oname")
-        mounts = [(pod, "tls", "pando-init-tls") for pod in servers.split()]
-        mounts += [("deploy/pando-admin", "ensemble", name) for name in re.findall(
-            "pando-init-(?:ca|admin|withdrawn)", self.kubectl("get", "secrets"))]
+        secrets = self.kubectl("get", "secrets")
+        mounts = [(pod, "tls", name) for pod in servers.split()
+                  for name in re.findall("pando-init-(?:tls|withdrawn)", secrets)]
+        mounts += [("deploy/pando-admin", "ensemble", name)
+                   for name in re.findall("pando-init-(?:ca|admin|withdrawn)", secrets)]
         for pod, folder, name in mounts:
             files = self.secret(name)
             words = ("exec", pod, "--", "cat", *(f"/etc/pando/{folder}/{file}" for file in files))

@@ -96,7 +96,7 @@ class Hosts(Deployment):
             cp "$(ls /var/lib/pando/backups/*.snapshot | tail -n 1)" last.backup""")
 
     def withdraw_app(self) -> Files:
-        self.follow("Withdraw a profile")
+        self.follow("Withdraw a profile", INSTALL)
         return self.hand_out()
 
     def renew(self) -> Files:

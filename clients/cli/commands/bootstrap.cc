@@ -4,25 +4,9 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/ensemble/ensemble_status.h"
-#include "cli/ensemble/survey.h"
-#include "cli/ensemble/withdrawals.h"
 
 namespace pando::cli {
 namespace {
-
-// The folder of the profile may be that of an ensemble which has lost all its data.
-absl::Status KeepWithdrawnOut(const Globals& globals, Connection* connection) {
-  const absl::StatusOr<v1::WithdrawRequest> withdrawn = ReadWithdrawalsBeside(globals.profile);
-  if (!withdrawn.ok() || withdrawn->withdrawals().empty()) return withdrawn.status();
-  const absl::StatusOr<Survey> survey = TakeSurvey(connection, connection->options().timeout);
-  if (!survey.ok()) return survey.status();
-  for (const Survey::Answer& server : survey->answers) {
-    if (server.address.empty() || !server.is_endpoint) continue;
-    PANDO_RETURN_IF_ERROR(HandOverWithdrawals(
-        OptionsForAnyServer(*connection, server.address, server.tls_server_name), *withdrawn));
-  }
-  return absl::OkStatus();
-}
 
 absl::Status Bootstrap(const Globals& globals) {
   Connection connection = globals.Connect();
@@ -31,7 +15,6 @@ absl::Status Bootstrap(const Globals& globals) {
   const bool founds = before.header().cluster_id() == 0;
   v1::BootstrapResponse response;
   if (founds) {
-    PANDO_RETURN_IF_ERROR(KeepWithdrawnOut(globals, &connection));
     PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRepeatableWrite,
                                           &v1::ClusterService::Stub::Bootstrap,
                                           v1::BootstrapRequest(), &response));

@@ -26,6 +26,7 @@ struct FolderArguments {
   InitOptions init;
   ApplicationOptions application;
   bool adopts = false;
+  bool at_once = false;
   bool yes = false;
 };
 
@@ -85,6 +86,10 @@ absl::Status RunRenew(const Globals& globals, const FolderArguments& arguments) 
 }
 
 absl::Status RunRotateCa(const Globals& globals, const FolderArguments& arguments) {
+  if (arguments.at_once) {
+    return RunAtSite(globals, arguments, WithoutServers::kAlsoIfRefused,
+                     [&](Site* site) { return ReplaceCaAtOnce(site, arguments.init.own_ca); });
+  }
   return RunAtSite(globals, arguments, WithoutServers::kIfNoneRuns,
                    [&](Site* site) { return RotateCa(site, arguments.init.own_ca); });
 }
@@ -235,9 +240,14 @@ void AddSetup(CommandLine* line) {
   setup::AddAddApp(line);
   setup::AddFolderCommand(line, "renew", "Renew all certificates in the folder of `pando init`",
                           setup::RunRenew);
-  setup::AddOwnCa(setup::AddFolderCommand(
+  const auto rotate = setup::AddFolderCommand(
       line, "rotate-ca", "Take the next of three steps that replace the CA of `pando init`",
-      setup::RunRotateCa));
+      setup::RunRotateCa);
+  setup::AddOwnCa(rotate);
+  rotate.command->add_flag(
+      "--at-once", rotate.arguments->at_once,
+      "Take all steps, even if the servers refuse the folder's CA. Each server "
+      "and client is shut out until it has its new files");
   const auto withdraw = setup::AddFolderCommand(
       line, "withdraw", "Shut out a leaked profile or a removed host, and end its connections",
       setup::RunWithdraw);

@@ -124,7 +124,7 @@ Findings JudgeClientCertificates(const Examination& examination) {
 Findings CheckCertificates(const Examination& examination) {
   Findings findings;
   for (const auto judge : {JudgeServerCertificates, JudgeClientCertificates, FindUnfinishedRotation,
-                           FindMissingWithdrawals}) {
+                           FindMissingWithdrawals, FindUninstalledWithdrawals}) {
     for (Finding& finding : judge(examination)) findings.push_back(std::move(finding));
   }
   return findings;

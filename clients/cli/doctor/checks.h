@@ -33,6 +33,7 @@ Findings CheckCertificates(const Examination& examination);
 bool IsSetUpByInit(const Examination& examination);
 Findings FindUnfinishedRotation(const Examination& examination);
 Findings FindMissingWithdrawals(const Examination& examination);
+Findings FindUninstalledWithdrawals(const Examination& examination);
 
 // founding_checks.cc
 Findings FindStrayServers(const Examination& examination);  // a part of CheckMembers

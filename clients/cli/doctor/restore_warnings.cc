@@ -9,12 +9,15 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "acl/scheme.h"
+#include "acl/withdrawal.h"
 #include "cli/doctor/tree_access.h"
+#include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/subtree/reads.h"
 #include "codec/record.h"
 #include "codec/snapshot.h"
 #include "codec/withdrawals.h"
+#include "tls/ca_name.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 
@@ -98,6 +101,18 @@ bool WithdrawsCertificate(const model::Withdrawals& all, const tls::Certificate&
   });
 }
 
+bool WithdrawsCaOfServer(const model::Withdrawals& all, const ConnectionOptions& options) {
+  Connection connection(options);
+  const absl::StatusOr<v1::DescribeServerResponse> server = AskDescription(&connection);
+  if (!server.ok()) return false;
+  const tls::Material trust = {
+      .certificate_pem = "", .key_pem = "", .ca_pem = server->peer_cas(), .own = {}};
+  return std::ranges::any_of(
+      tls::TrustedIssuers(server->certificate(), trust), [&](const auto& ca) {
+        return acl::Covers(all, {{acl::kX509Scheme, tls::CaNameOf(ca.get())}});
+      });
+}
+
 }  // namespace
 
 absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const RestorePlan& plan,
@@ -120,6 +135,13 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const Re
         "of the tree.\n";
   }
   if (!rules->withdrawals.empty()) {
+    if (WithdrawsCaOfServer(rules->withdrawals,
+                            OptionsForPlanned(connection, plan.servers.at(plan.first)))) {
+      text +=
+          "- The backup SHUTS OUT all servers and clients, because it has their CA as withdrawn. "
+          "First install\n  the files from after the last `pando rotate-ca`, or make new ones with "
+          "`pando rotate-ca --at-once`.\n";
+    }
     for (const auto& [id, certificate] : CertificatesOfServers(connection, plan)) {
       if (!WithdrawsCertificate(rules->withdrawals, certificate)) continue;
       absl::StrAppend(&text, "- The backup SHUTS OUT server ", id,

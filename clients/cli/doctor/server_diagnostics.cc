@@ -107,6 +107,8 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
       if (one.is_string()) server.refused_renewals.push_back(one.get<std::string>());
     }
   }
+  if (all.contains("uninstalled_withdrawals"))
+    server.uninstalled_withdrawals = read.Number(all, "uninstalled_withdrawals");
   if (all.contains("machine_version")) {
     const nlohmann::json& version = read.Object(all, "machine_version");
     server.machine_version = read.Number(version, "current");

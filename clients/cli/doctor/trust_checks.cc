@@ -12,7 +12,6 @@
 #include "acl/describe.h"
 #include "base/text.h"
 #include "cli/doctor/checks.h"
-#include "cli/ensemble/withdrawals.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 #include "tls/renewal.h"
@@ -76,6 +75,13 @@ void JudgeDifferentCas(const Examination& examination, bool of_peers, Findings* 
   }
 }
 
+bool HasWithdrawal(const v1::DescribeServerResponse& server, const v1::Withdrawal& withdrawal) {
+  return std::ranges::any_of(server.withdrawals(), [&](const v1::Withdrawal& one) {
+    return one.identity().id() == withdrawal.identity().id() &&
+           one.SerializeAsString() == withdrawal.SerializeAsString();
+  });
+}
+
 }  // namespace
 
 bool IsSetUpByInit(const Examination& examination) {
@@ -124,6 +130,24 @@ Findings FindMissingWithdrawals(const Examination& examination) {
                                      absl::StrJoin(missing, " and "), " are still accepted"),
                         "Upgrade the server if it is older than 0.5.0. Otherwise it learns of them "
                         "once it reaches a leader; stop it until then."});
+  }
+  return findings;
+}
+
+// In other set-ups, no command writes that file.
+Findings FindUninstalledWithdrawals(const Examination& examination) {
+  Findings findings;
+  if (!IsSetUpByInit(examination)) return findings;
+  for (const ServerState& server : examination.servers) {
+    if (server.says.uninstalled_withdrawals == 0) continue;
+    findings.push_back(
+        {Severity::kWarning,
+         "withdrawal-not-installed",
+         {server.says.id},
+         "the file `withdrawn` beside the CAs lacks withdrawals, so those credentials "
+         "could get in again after a loss of the data",
+         "Install the hosts' folders. If that is not enough, or on Kubernetes, run "
+         "`pando renew`, and install the new files."});
   }
   return findings;
 }

@@ -9,7 +9,7 @@
 #include "base/host_port.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/ensemble/withdrawals.h"
+#include "cli/ensemble/description.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
 #include "cli/setup/issuing.h"
@@ -91,6 +91,7 @@ absl::Status MakeTrust(Site* site, const OwnCa& own, const tls::Material& given)
   EnsembleFolder& folder = site->folder;
   absl::StatusOr<Issuer> issuer = MakeIssuer(own, folder.layout.Organization());
   if (!issuer.ok()) return issuer.status();
+  PANDO_RETURN_IF_ERROR(CheckIsNotWithdrawn(folder.withdrawn, *issuer));
   Trust& trust = folder.trust;
   for (const auto& [id, server] : site->running->servers) {
     if (server.description.ok())

@@ -66,9 +66,9 @@ void ForgetRemovedPaths(const RunningEnsemble& running, const std::vector<std::s
 }
 
 absl::Status WithdrawRevoked(Site* site, const std::string& name, const Consent& consent) {
-  const v1::Withdrawal earlier = CertificatesSoFar(*site, CommonNameOfApp(name));
+  const model::Withdrawal earlier = CertificatesSoFar(*site, CommonNameOfApp(name));
   const bool is_in_use = std::ranges::any_of(site->running->namespaces, [&](const auto& entry) {
-    return HasMember(entry.second, earlier.identity().id());
+    return HasMember(entry.second, earlier.identity.id);
   });
   if (is_in_use) {
     PANDO_RETURN_IF_ERROR(consent(absl::StrCat(name,
@@ -80,6 +80,8 @@ absl::Status WithdrawRevoked(Site* site, const std::string& name, const Consent&
   Note(absl::StrCat("any earlier profile of ", name,
                     withdrawn.ok() ? " is withdrawn, because it had no role" : " gets in again: ",
                     withdrawn.message()));
+  if (withdrawn.ok() && !site->folder.layout.IsOnKubernetes())
+    Note("install the hosts' folders, so that the withdrawal outlasts a loss of the servers' data");
   return absl::OkStatus();
 }
 
@@ -111,8 +113,7 @@ absl::Status ChoosePassword(EnsembleFolder* folder, const ApplicationOptions& op
   std::string& digest = folder->record.applications.at(name).digest;
   const absl::StatusOr<std::string> deployed = DigestInFolder(*folder, name);
   if (!deployed.ok()) return deployed.status();
-  const bool is_outdated =
-      digest.empty() || WithdrawnUntil(folder->withdrawn.withdrawals(), digest) != 0;
+  const bool is_outdated = digest.empty() || WithdrawnUntil(folder->withdrawn, digest) != 0;
   if (is_outdated && !deployed->empty()) {
     digest = *deployed;
     Note(absl::StrCat(name, " keeps the password that it has in ", folder->dir));
@@ -184,9 +185,8 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
       WasRevoked(*site, name, folder.layout.Subject(CommonNameOfApp(name)), is_open);
   const std::string old_digest = application.digest;
   const bool has_lost_password =
-      !application.digest.empty() &&
-      (WasRevoked(*site, name, application.digest, is_open) ||
-       WithdrawnUntil(folder.withdrawn.withdrawals(), application.digest) != 0);
+      !application.digest.empty() && (WasRevoked(*site, name, application.digest, is_open) ||
+                                      WithdrawnUntil(folder.withdrawn, application.digest) != 0);
   if (!options.paths.empty()) application.has_root = false;
   application.paths.insert(options.paths.begin(), options.paths.end());
   if (application.paths.empty()) application.paths = {"/" + name};
@@ -219,7 +219,7 @@ absl::StatusOr<std::string> DigestInFolder(const EnsembleFolder& folder, const s
   const std::string password(base::TrimBlanks(*text));
   if (!password.starts_with(name + ":")) return "";
   const std::string digest = DigestFor(folder.settings, "digest:" + password);
-  return WithdrawnUntil(folder.withdrawn.withdrawals(), digest) == 0 ? digest : "";
+  return WithdrawnUntil(folder.withdrawn, digest) == 0 ? digest : "";
 }
 
 void PutNewPassword(EnsembleFolder* folder, const std::string& name) {

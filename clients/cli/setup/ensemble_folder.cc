@@ -1,18 +1,17 @@
 #include "cli/setup/ensemble_folder.h"
 
-#include <google/protobuf/text_format.h>
-
 #include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
+#include "acl/scheme.h"
+#include "acl/withdrawal.h"
 #include "base/status.h"
-#include "cli/ensemble/withdrawals.h"
 #include "cli/files/files.h"
 #include "cli/setup/profile.h"
+#include "tls/ca_name.h"
 
 namespace pando::cli::setup {
 namespace {
@@ -118,10 +117,6 @@ absl::Status ApplyFileChange(const std::string& dir, const FileChange& change) {
   return ReplaceText(path, *change.text);
 }
 
-int64_t EndOfWithdrawal(const v1::Withdrawal& withdrawal) {
-  return withdrawal.issued_until_s() == 0 ? INT64_MAX : withdrawal.issued_until_s();
-}
-
 }  // namespace
 
 absl::StatusOr<EnsembleFolder> EnsembleFolder::Open(const std::string& dir) {
@@ -154,7 +149,7 @@ absl::StatusOr<EnsembleFolder> EnsembleFolder::Open(const std::string& dir) {
   PANDO_RETURN_IF_ERROR(ReadInto(In(dir, kRcloneConfigFile), &folder.rclone_config));
   if (folder.layout.IsOnKubernetes())
     PANDO_RETURN_IF_ERROR(ReadInto(In(dir, "super-digest"), &folder.settings["super-digest"]));
-  absl::StatusOr<v1::WithdrawRequest> withdrawn = ReadWithdrawalsBeside(In(dir, kAdminProfileFile));
+  absl::StatusOr<model::Withdrawals> withdrawn = ReadWithdrawalFile(In(dir, kWithdrawnFile));
   if (!withdrawn.ok()) return withdrawn.status();
   folder.withdrawn = *std::move(withdrawn);
   return folder;
@@ -171,32 +166,31 @@ void EnsembleFolder::PutTrust() {
   Put(kLayoutFile, LayoutText(layout));
 }
 
-void EnsembleFolder::PutWithdrawal(const v1::Withdrawal& withdrawal) {
-  if (Covers(withdrawn.withdrawals(), withdrawal)) return;
-  *withdrawn.add_withdrawals() = withdrawal;
-  std::string text;
-  CHECK(google::protobuf::TextFormat::PrintToString(withdrawn, &text));
+void EnsembleFolder::PutWithdrawals(const model::Withdrawals& more) {
+  const size_t before = withdrawn.size();
+  for (const model::Withdrawal& one : more) {
+    if (!acl::Covers(withdrawn, one)) withdrawn.insert(one);
+  }
+  if (withdrawn.size() == before) return;
   std::erase_if(changes, [](const FileChange& change) { return change.name == kWithdrawnFile; });
-  Put(kWithdrawnFile, text);
+  Put(kWithdrawnFile, WithdrawalFileText(withdrawn));
+}
+
+// Every command does this, so it also completes a folder of release 0.5.0, and a command that was
+// interrupted.
+void EnsembleFolder::CompleteWithdrawals() {
+  model::Withdrawals cas;
+  for (const std::string& fingerprint : trust.Dropped())
+    cas.insert({{acl::kX509Scheme, tls::kCaNamePrefix + fingerprint}});
+  PutWithdrawals(cas);
+  if (withdrawn.empty()) return;
+  const std::string text = WithdrawalFileText(withdrawn);
+  for (const auto& [id, host] : hosts) Put(In(host.Folder(), kHostWithdrawnFile), text);
 }
 
 absl::Status EnsembleFolder::Save() const {
   for (const FileChange& change : changes) PANDO_RETURN_IF_ERROR(ApplyFileChange(dir, change));
   return absl::OkStatus();
-}
-
-int64_t WithdrawnUntil(const google::protobuf::RepeatedPtrField<v1::Withdrawal>& all,
-                       const std::string& id) {
-  int64_t until_s = 0;
-  for (const v1::Withdrawal& one : all) {
-    if (one.identity().id() == id) until_s = std::max(until_s, EndOfWithdrawal(one));
-  }
-  return until_s;
-}
-
-bool Covers(const google::protobuf::RepeatedPtrField<v1::Withdrawal>& all,
-            const v1::Withdrawal& withdrawal) {
-  return WithdrawnUntil(all, withdrawal.identity().id()) >= EndOfWithdrawal(withdrawal);
 }
 
 }  // namespace pando::cli::setup

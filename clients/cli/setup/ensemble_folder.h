@@ -12,7 +12,7 @@
 //   monitoring.profile   a certificate with only everyone's rights, for the HTTP port
 //   apps/NAME.*          the files of each application
 //   hosts/HOST/          a host folder for each server
-//   withdrawn            the withdrawals, for the day on which all disks are lost
+//   withdrawn            the withdrawals, of which each server gets a copy beside its CAs
 //
 // A command changes the folder in memory and saves it last, so one that is refused changes no file.
 // Each file is replaced in one step, and `pando renew` completes a command that was interrupted. On
@@ -31,7 +31,7 @@
 #include "cli/setup/record.h"
 #include "cli/setup/settings.h"
 #include "cli/setup/trust.h"
-#include "pando/v1/cluster.pb.h"
+#include "cli/setup/withdrawal_file.h"
 
 namespace pando::cli::setup {
 
@@ -63,8 +63,10 @@ struct EnsembleFolder {
   void Remove(const std::string& name) { changes.push_back({name, std::nullopt}); }
   // Puts the files of `layout` and `trust`.
   void PutTrust();
-  // Adds a withdrawal that it does not cover yet, and puts their file.
-  void PutWithdrawal(const v1::Withdrawal& withdrawal);
+  // Adds those that `withdrawn` does not cover yet, and puts its file if there are any.
+  void PutWithdrawals(const model::Withdrawals& more);
+  // Withdraws the CAs that a rotation has dropped, and gives each host a copy of all withdrawals.
+  void CompleteWithdrawals();
   // Writes `changes`, in their order.
   absl::Status Save() const;
 
@@ -76,16 +78,9 @@ struct EnsembleFolder {
   std::map<int64_t, Host> hosts;  // by the id of the server; empty on Kubernetes
   Record record;
   Settings settings;  // those of the servers, as a model for a new one
-  v1::WithdrawRequest withdrawn;
+  model::Withdrawals withdrawn;
   std::vector<FileChange> changes;
 };
-
-// Returns the time until which the credentials of the identity `id` are withdrawn: 0 if none is,
-// and the highest number if all are.
-int64_t WithdrawnUntil(const google::protobuf::RepeatedPtrField<v1::Withdrawal>& all,
-                       const std::string& id);
-bool Covers(const google::protobuf::RepeatedPtrField<v1::Withdrawal>& all,
-            const v1::Withdrawal& withdrawal);
 
 }  // namespace pando::cli::setup
 

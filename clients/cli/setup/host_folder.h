@@ -7,6 +7,7 @@
 //   rclone.conf      the remotes for backups, if the ensemble's folder has that file
 //   rotations        a copy of that file of the ensemble's folder
 //   tls/ca.crt tls/tls.crt tls/tls.key
+//   tls/withdrawn    optional: a copy of that file of the ensemble's folder, which only grows here
 //   changes.conf     optional: settings that an installed server gets once, with a restart
 //   before.profile   optional: how to reach the servers of an adopted ensemble that lack this
 //   folder
@@ -35,6 +36,7 @@ inline constexpr char kRotationsFile[] = "rotations";
 inline constexpr char kChangesFile[] = "changes.conf";
 inline constexpr char kProfileBeforeFile[] = "before.profile";
 inline constexpr char kCaFile[] = "tls/ca.crt";
+inline constexpr char kHostWithdrawnFile[] = "tls/withdrawn";
 inline constexpr char kCertificateFile[] = "tls/tls.crt";
 inline constexpr char kKeyFile[] = "tls/tls.key";
 

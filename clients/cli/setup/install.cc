@@ -22,10 +22,14 @@
 #include "cli/output/output.h"
 #include "cli/process/child.h"
 #include "cli/setup/host_folder.h"
+#include "cli/setup/layout.h"
 #include "cli/setup/restart.h"
 #include "cli/setup/service.h"
 #include "cli/setup/settings.h"
 #include "cli/setup/trust.h"
+#include "cli/setup/withdrawal_file.h"
+#include "tls/ca_name.h"
+#include "tls/certificate.h"
 
 namespace pando::cli::setup {
 namespace {
@@ -139,6 +143,38 @@ absl::Status CheckIsNotOlder(const std::string& folder, const tls::Material& mat
       " is older than the installed one: copy the folder again, or run `pando renew` first"));
 }
 
+// Returns the cluster id in the folder's certificate, or "" if it has none of `pando init`.
+std::string EnsembleOfCertificate(const std::string& folder) {
+  const auto chain = tls::ReadCertificates(ReadText(In(folder, kCertificateFile)).value_or(""));
+  return chain.ok() ? ClusterIdInSubject(tls::Describe(chain->front().get()).subject) : "";
+}
+
+// Returns the withdrawals of the folder and of this machine, so that an old copy of the folder
+// readmits nobody. Those of another ensemble that this machine has served are left out.
+absl::StatusOr<model::Withdrawals> MergeWithdrawals(const std::string& folder) {
+  absl::StatusOr<model::Withdrawals> all = ReadWithdrawalFile(In(folder, kHostWithdrawnFile));
+  const std::string earlier = EnsembleOfCertificate(kInstalledFolder);
+  if (!all.ok() || (!earlier.empty() && !NameOneEnsemble(earlier, EnsembleOfCertificate(folder))))
+    return all;
+  absl::StatusOr<model::Withdrawals> installed =
+      ReadWithdrawalFile(In(kInstalledFolder, kHostWithdrawnFile));
+  if (installed.ok()) installed->merge(*all);
+  return installed;
+}
+
+absl::Status CheckCaIsNotWithdrawn(const std::string& folder, const tls::Material& material,
+                                   const model::Withdrawals& withdrawals) {
+  for (const tls::X509Certificate& ca : tls::TrustedIssuers(material.certificate_pem, material)) {
+    if (WithdrawnUntil(withdrawals, tls::CaNameOf(ca.get())) == 0) continue;
+    return absl::FailedPreconditionError(
+        absl::StrCat("the CA of ", folder,
+                     " was withdrawn, so nothing was changed. Copy the folder from the ensemble's "
+                     "folder in which "
+                     "`pando rotate-ca` has last run"));
+  }
+  return absl::OkStatus();
+}
+
 absl::Status GiveTo(const std::string& path, uid_t owner, gid_t group, mode_t mode) {
   if (::chown(path.c_str(), owner, group) == 0 && ::chmod(path.c_str(), mode) == 0) {
     return absl::OkStatus();
@@ -154,7 +190,7 @@ absl::Status InstallText(const std::string& name, const std::string& text, gid_t
 }
 
 absl::Status CopyFiles(const std::string& folder, const std::vector<std::string>& names,
-                       gid_t group) {
+                       const model::Withdrawals& withdrawals, gid_t group) {
   std::vector<std::string> texts;
   for (const std::string& name : names) {
     const absl::StatusOr<std::string> text = ReadText(In(folder, name));
@@ -162,6 +198,9 @@ absl::Status CopyFiles(const std::string& folder, const std::vector<std::string>
     texts.push_back(*text);
   }
   PANDO_RETURN_IF_ERROR(MakeFolders(In(kInstalledFolder, "tls")));
+  // The withdrawals come first, so that no interrupted command leaves a server without them.
+  if (!withdrawals.empty() || IsPresent(In(kInstalledFolder, kHostWithdrawnFile)))
+    PANDO_RETURN_IF_ERROR(InstallText(kHostWithdrawnFile, WithdrawalFileText(withdrawals), group));
   for (size_t i = 0; i < names.size(); ++i) {
     PANDO_RETURN_IF_ERROR(InstallText(names[i], texts[i], group));
   }
@@ -316,9 +355,13 @@ absl::Status Install(const InstallOptions& options) {
   const absl::StatusOr<Installation> facts = InspectMachine(options.folder, *config);
   if (!facts.ok()) return facts.status();
   PANDO_RETURN_IF_ERROR(CheckInstallation(options, *facts, *material));
+  const absl::StatusOr<model::Withdrawals> withdrawals = MergeWithdrawals(options.folder);
+  if (!withdrawals.ok()) return withdrawals.status();
+  PANDO_RETURN_IF_ERROR(CheckCaIsNotWithdrawn(options.folder, *material, *withdrawals));
   // The service must be able to enter the folders that are made here, whatever root's umask is.
   ::umask(S_IWGRP | S_IWOTH);
-  PANDO_RETURN_IF_ERROR(CopyFiles(options.folder, FilesToCopy(options.folder, *facts), gid));
+  PANDO_RETURN_IF_ERROR(
+      CopyFiles(options.folder, FilesToCopy(options.folder, *facts), *withdrawals, gid));
   const std::string data_dir =
       FindSetting(facts->has_server ? facts->installed : *config, "data-dir");
   if (facts->unit == kServerUnit && data_dir.starts_with('/'))

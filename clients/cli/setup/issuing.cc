@@ -89,8 +89,7 @@ std::string ConnectString(const EnsembleFolder& folder, const std::string& appli
 
 std::string SignUnwithdrawn(const EnsembleFolder& folder, Issuer* issuer, const std::string& name,
                             int64_t after_s) {
-  const int64_t until_s =
-      WithdrawnUntil(folder.withdrawn.withdrawals(), folder.layout.Subject(name));
+  const int64_t until_s = WithdrawnUntil(folder.withdrawn, folder.layout.Subject(name));
   if (until_s != INT64_MAX) after_s = std::max(after_s, until_s);
   const PemPair pair = issuer->authority.SignClient(name, kCertificateDays, after_s);
   return pair.key + pair.certificate;

@@ -8,7 +8,7 @@
 #include "base/host_port.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/ensemble/withdrawals.h"
+#include "cli/ensemble/description.h"
 #include "cli/setup/adoption.h"
 #include "cli/setup/issuing.h"
 #include "cli/setup/tree_access.h"
@@ -67,6 +67,7 @@ absl::Status TrustNewCa(EnsembleFolder* folder, const OwnCa& own) {
                      " is a CA that this ensemble has had, or is above or below one, so a rotation "
                      "to it would withdraw nothing"));
   }
+  PANDO_RETURN_IF_ERROR(CheckIsNotWithdrawn(folder->withdrawn, *next));
   folder->trust.next = *std::move(next);
   folder->trust.AddStep("trusts");
   return absl::OkStatus();
@@ -118,6 +119,29 @@ absl::Status RenewCertificates(Site* site) {
                       (site->running != nullptr ? ""
                                                 : "Run this command again once the servers serve, "
                                                   "because only they know all applications.\n"));
+}
+
+absl::Status ReplaceCaAtOnce(Site* site, const OwnCa& own) {
+  EnsembleFolder& folder = site->folder;
+  Trust& trust = folder.trust;
+  if (!trust.signing) {
+    return absl::FailedPreconditionError(
+        "the adopted servers still have their own certificates, so leave out --at-once");
+  }
+  const std::string earlier = trust.ForClients();
+  PANDO_RETURN_IF_ERROR(TrustNewCa(&folder, own));
+  trust.signing = std::exchange(trust.next, std::nullopt);
+  trust.old.clear();
+  trust.AddStep("signs");
+  trust.AddStep("drops", earlier);
+  folder.PutTrust();
+  PANDO_RETURN_IF_ERROR(IssueAll(&folder));
+  return site->Finish(absl::StrCat(
+      "The new files trust only a new CA, so they shut out whoever still has the old ones.\n",
+      HowToDistribute(folder),
+      site->running != nullptr ? ""
+                               : "Run `pando renew` once the servers serve, because only they know "
+                                 "all applications.\n"));
 }
 
 absl::Status RotateCa(Site* site, const OwnCa& own) {

@@ -13,6 +13,10 @@ absl::Status RenewCertificates(Site* site);
 // is for the first step.
 absl::Status RotateCa(Site* site, const OwnCa& own);
 
+// Takes all three steps without asking any server. It is the way back in for a folder whose CA the
+// servers have withdrawn.
+absl::Status ReplaceCaAtOnce(Site* site, const OwnCa& own);
+
 }  // namespace pando::cli::setup
 
 #endif  // PANDO_CLIENTS_CLI_SETUP_RENEWAL_H_

@@ -14,7 +14,6 @@
 #include "cli/connection/cluster_id.h"
 #include "cli/connection/diagnosis.h"
 #include "cli/ensemble/ensemble_status.h"
-#include "cli/ensemble/withdrawals.h"
 #include "cli/output/output.h"
 #include "cli/setup/issuing.h"
 #include "cli/setup/kubernetes.h"
@@ -147,7 +146,7 @@ void DropObsoleteHosts(const std::map<int64_t, std::string>& members, EnsembleFo
   std::erase_if(folder->hosts, [&](const auto& entry) {
     const std::string subject = folder->layout.Subject(CommonNameOfServer(entry.first));
     const bool is_obsolete =
-        WithdrawnUntil(folder->withdrawn.withdrawals(), subject) != 0 ||
+        WithdrawnUntil(folder->withdrawn, subject) != 0 ||
         std::ranges::any_of(members, [&](const auto& member) {
           return (member.first == entry.first) != (member.second == entry.second.name);
         });
@@ -213,7 +212,7 @@ absl::StatusOr<Site> Site::Open(const SiteOptions& options, WithoutServers witho
   const absl::Status read = runs.ok() ? running->Read() : runs;
   if (!read.ok()) {
     const bool is_broken = runs.ok() || HasExpiredCertificate(site);
-    if (!absl::IsUnavailable(runs) &&
+    if (!absl::IsUnavailable(runs) && without_servers != WithoutServers::kAlsoIfRefused &&
         (without_servers != WithoutServers::kAlsoIfBroken || !is_broken)) {
       return base::Annotate(read,
                             absl::StrCat("cannot read the ensemble with the folder ", options.dir));
@@ -223,8 +222,6 @@ absl::StatusOr<Site> Site::Open(const SiteOptions& options, WithoutServers witho
     return site;
   }
   PANDO_RETURN_IF_ERROR(CheckFolderBelongs(site.folder, *running));
-  // The servers lack withdrawals only if all have lost their disks.
-  PANDO_RETURN_IF_ERROR(HandOverWithdrawals(*admin, site.folder.withdrawn));
   site.running = std::move(running);
   PANDO_RETURN_IF_ERROR(site.TakeRunningState());
   return site;
@@ -243,8 +240,7 @@ absl::StatusOr<ConnectionOptions> Site::AdminOptions(Issuer* signer,
 }
 
 int64_t Site::TimeOfWithdrawal(const std::string& name) const {
-  const int64_t last_s =
-      WithdrawnUntil(folder.withdrawn.withdrawals(), folder.layout.Subject(name));
+  const int64_t last_s = WithdrawnUntil(folder.withdrawn, folder.layout.Subject(name));
   return std::max(began_s - kWithdrawalMarginSeconds, last_s == INT64_MAX ? 0 : last_s + 1);
 }
 
@@ -257,7 +253,7 @@ absl::Status Site::TakeRunningState() {
   folder.record = *std::move(record);
   for (const auto& [id, server] : running->servers) {
     if (!server.description.ok()) continue;
-    for (const v1::Withdrawal& one : server.description->withdrawals()) folder.PutWithdrawal(one);
+    folder.PutWithdrawals(WithdrawalsOf(server.description->withdrawals()));
   }
   if (Settings common = CommonSettings(*running); !common.empty())
     folder.settings = std::move(common);
@@ -291,6 +287,7 @@ void Site::PutJoiningHost(int64_t id, const std::string& name) {
 }
 
 absl::Status Site::Finish(const std::string& message) {
+  folder.CompleteWithdrawals();
   if (folder.layout.IsOnKubernetes()) {
     Print(SecretsText(folder));
     std::fputs(message.c_str(), stderr);

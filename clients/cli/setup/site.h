@@ -24,8 +24,9 @@ using Consent = std::function<absl::Status(const std::string& what)>;
 // This says when a command may go on with the folder alone.
 enum class WithoutServers : uint8_t {
   kNever,
-  kIfNoneRuns,    // no server answers, or their ensemble is not founded yet
-  kAlsoIfBroken,  // they have no leader, or the certificates have expired
+  kIfNoneRuns,     // no server answers, or their ensemble is not founded yet
+  kAlsoIfBroken,   // they have no leader, or the certificates have expired
+  kAlsoIfRefused,  // they cannot be read for any reason, such as a CA that they have withdrawn
 };
 
 struct SiteOptions {

@@ -1,27 +1,20 @@
 #include "cli/setup/trust.h"
 
 #include <algorithm>
-#include <array>
 #include <set>
 #include <utility>
 #include <vector>
 
-#include "absl/strings/escaping.h"
 #include "absl/strings/str_join.h"
 #include "absl/strings/str_split.h"
-#include "base/check.h"
 #include "base/text.h"
+#include "tls/ca_name.h"
 #include "tls/pem.h"
 
 namespace pando::cli::setup {
 namespace {
 
-std::string FingerprintOf(const tls::X509Certificate& certificate) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> hash{};
-  unsigned int size = 0;
-  CHECK(X509_digest(certificate.get(), EVP_sha256(), hash.data(), &size) == 1);
-  return absl::BytesToHexString(std::string(hash.begin(), hash.begin() + size));
-}
+constexpr size_t kFingerprintDigits = 64;
 
 }  // namespace
 
@@ -30,7 +23,7 @@ std::string WithoutCertificates(const std::string& pem, std::set<std::string> fi
   if (!certificates.ok()) return "";
   std::vector<tls::X509Certificate> kept;
   for (tls::X509Certificate& one : *certificates) {
-    if (fingerprints.insert(FingerprintOf(one)).second) kept.push_back(std::move(one));
+    if (fingerprints.insert(tls::FingerprintOf(one.get())).second) kept.push_back(std::move(one));
   }
   return tls::WritePem(kept);
 }
@@ -41,6 +34,14 @@ std::string Trust::ForClients() const {
 
 std::string Trust::ForServers() const {
   return WithoutCertificates(ForClients(), FingerprintsInSteps(steps, "drops"));
+}
+
+std::set<std::string> Trust::Dropped() const {
+  std::set<std::string> dropped = FingerprintsInSteps(steps, "drops");
+  for (const std::string& in_use : Fingerprints(ForClients())) dropped.erase(in_use);
+  // A step that has dropped no CA has a shorter, random word instead.
+  std::erase_if(dropped, [](const std::string& word) { return word.size() != kFingerprintDigits; });
+  return dropped;
 }
 
 void Trust::AddStep(const std::string& verb, const std::string& certificates) {
@@ -61,7 +62,7 @@ std::set<std::string> Fingerprints(const std::string& certificates) {
   std::set<std::string> fingerprints;
   const auto all = tls::ReadCertificates(certificates);
   if (!all.ok()) return fingerprints;
-  for (const tls::X509Certificate& one : *all) fingerprints.insert(FingerprintOf(one));
+  for (const tls::X509Certificate& one : *all) fingerprints.insert(tls::FingerprintOf(one.get()));
   return fingerprints;
 }
 

@@ -40,6 +40,8 @@ struct Trust {
   std::string ForClients() const;
   // Leaves out the CAs above a dropped one, because these would still admit what it has signed.
   std::string ForServers() const;
+  // Returns the fingerprints of the dropped CAs, without those above a CA that is still in use.
+  std::set<std::string> Dropped() const;
   void AddStep(const std::string& verb, const std::string& certificates = "");
   // Returns true if each of `certificates` is trusted, or has been dropped.
   bool Knows(const std::string& certificates) const;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "acl/scheme.h"
+#include "acl/withdrawal.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/output/output.h"
@@ -23,21 +24,19 @@ constexpr char kPasswordNotice[] =
     "The superuser's password now counts only with the certificate of the administrator or of a "
     "server.\n";
 
-v1::Withdrawal WithdrawalOf(const std::string& scheme, const std::string& id) {
-  v1::Withdrawal withdrawal;
-  withdrawal.mutable_identity()->set_scheme(scheme);
-  withdrawal.mutable_identity()->set_id(id);
-  return withdrawal;
+// On Kubernetes, the Secret that the command prints is all that the servers need.
+absl::Status FinishWithdrawal(Site* site, const std::string& message) {
+  if (site->folder.layout.IsOnKubernetes()) return site->Finish(message);
+  return site->Finish(absl::StrCat(
+      message, "The withdrawal outlasts a loss of the servers' data once the hosts have it too.\n",
+      HowToInstall(site->folder)));
 }
 
 // The administrator and each host know the superuser's password. A new one would need a restart of
 // all servers, so instead it counts only with one of their certificates from now on.
-v1::Withdrawal PasswordOfSuperuser(const EnsembleFolder& folder) {
-  v1::Withdrawal withdrawal =
-      WithdrawalOf(acl::kDigestScheme, DigestFor(folder.settings, folder.credential));
-  withdrawal.add_unless_subjects(folder.layout.Subject("admin"));
-  withdrawal.add_unless_subjects(folder.layout.Subject("server-*"));
-  return withdrawal;
+model::Withdrawal PasswordOfSuperuser(const EnsembleFolder& folder) {
+  return {.identity = {acl::kDigestScheme, DigestFor(folder.settings, folder.credential)},
+          .unless_subjects = {folder.layout.Subject("admin"), folder.layout.Subject("server-*")}};
 }
 
 // The new password gets the roles of the old one, and none that the old one has lost.
@@ -65,53 +64,54 @@ absl::Status ReplacePassword(Site* site, const std::string& name) {
 
 absl::Status WithdrawApplication(Site* site, const std::string& name) {
   const std::string digest = site->folder.record.applications.at(name).digest;
-  std::vector<v1::Withdrawal> withdrawals = {CertificatesSoFar(*site, CommonNameOfApp(name))};
-  if (!digest.empty()) withdrawals.push_back(WithdrawalOf(acl::kDigestScheme, digest));
+  model::Withdrawals withdrawals = {CertificatesSoFar(*site, CommonNameOfApp(name))};
+  if (!digest.empty()) withdrawals.insert({{acl::kDigestScheme, digest}});
   // After a restore, `pando add-app` would otherwise admit the folder's password again.
   const absl::StatusOr<std::string> deployed = DigestInFolder(site->folder, name);
   if (!deployed.ok()) return deployed.status();
-  if (!deployed->empty() && *deployed != digest)
-    withdrawals.push_back(WithdrawalOf(acl::kDigestScheme, *deployed));
+  if (!deployed->empty()) withdrawals.insert({{acl::kDigestScheme, *deployed}});
   PANDO_RETURN_IF_ERROR(SendWithdrawals(site, withdrawals));
   if (!digest.empty()) PANDO_RETURN_IF_ERROR(ReplacePassword(site, name));
   PANDO_RETURN_IF_ERROR(IssueApplication(&site->folder, name));
-  return site->Finish(absl::StrCat("The earlier credentials of ", name,
-                                   " are withdrawn, so give it these new ones.\n",
-                                   WhereFilesAre(site->folder, name)));
+  return FinishWithdrawal(site, absl::StrCat("The earlier credentials of ", name,
+                                             " are withdrawn, so give it these new ones.\n",
+                                             WhereFilesAre(site->folder, name)));
 }
 
 absl::Status WithdrawProfile(Site* site, const std::string& name) {
-  std::vector<v1::Withdrawal> withdrawals = {CertificatesSoFar(*site, name)};
-  if (name == "admin") withdrawals.push_back(PasswordOfSuperuser(site->folder));
+  model::Withdrawals withdrawals = {CertificatesSoFar(*site, name)};
+  if (name == "admin") withdrawals.insert(PasswordOfSuperuser(site->folder));
   PANDO_RETURN_IF_ERROR(SendWithdrawals(site, withdrawals));
   IssueProfile(&site->folder, name);
-  return site->Finish(absl::StrCat("The earlier profiles of ", name, " are withdrawn, and ",
-                                   In(site->folder.dir, name), ".profile is a new one.\n",
-                                   name == "admin" ? kPasswordNotice : ""));
+  return FinishWithdrawal(site,
+                          absl::StrCat("The earlier profiles of ", name, " are withdrawn, and ",
+                                       In(site->folder.dir, name), ".profile is a new one.\n",
+                                       name == "admin" ? kPasswordNotice : ""));
 }
 
 // One name may have stood for several servers over the years.
 absl::Status WithdrawHosts(Site* site, const std::string& name, const std::set<int64_t>& ids) {
   EnsembleFolder& folder = site->folder;
-  std::vector<v1::Withdrawal> withdrawals = {PasswordOfSuperuser(folder)};
+  model::Withdrawals withdrawals = {PasswordOfSuperuser(folder)};
   for (const int64_t id : ids) {
     if (site->running->servers.contains(id)) {
       return absl::FailedPreconditionError(
           absl::StrCat(name, " is still a member: run `pando member rm ", id,
                        "` first, or name an earlier server of that host as server-ID"));
     }
-    withdrawals.push_back(
-        WithdrawalOf(acl::kX509Scheme, folder.layout.Subject(CommonNameOfServer(id))));
+    withdrawals.insert({{acl::kX509Scheme, folder.layout.Subject(CommonNameOfServer(id))}});
     folder.record.hosts.emplace(id, name);
     if (const auto host = folder.hosts.extract(id)) folder.Remove(host.mapped().Folder());
   }
   PANDO_RETURN_IF_ERROR(SendWithdrawals(site, withdrawals));
   PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
-  return site->Finish(absl::StrCat(
-      "The certificates of ", name, " are withdrawn.\n", kPasswordNotice,
-      folder.rclone_config.empty()
-          ? ""
-          : "It also knows the keys in rclone.conf: replace them, and run `pando renew`.\n"));
+  return FinishWithdrawal(
+      site,
+      absl::StrCat(
+          "The certificates of ", name, " are withdrawn.\n", kPasswordNotice,
+          folder.rclone_config.empty()
+              ? ""
+              : "It also knows the keys in rclone.conf: replace them, and run `pando renew`.\n"));
 }
 
 }  // namespace
@@ -157,32 +157,29 @@ absl::Status WithdrawByName(Site* site, const std::string& name) {
                     [](std::string* out, const auto& match) { *out += match.first; })));
 }
 
-v1::Withdrawal CertificatesSoFar(const Site& site, const std::string& name) {
-  v1::Withdrawal withdrawal = WithdrawalOf(acl::kX509Scheme, site.folder.layout.Subject(name));
-  withdrawal.set_issued_until_s(site.TimeOfWithdrawal(name));
-  return withdrawal;
+model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name) {
+  return {{acl::kX509Scheme, site.folder.layout.Subject(name)}, site.TimeOfWithdrawal(name)};
 }
 
-absl::Status SendWithdrawals(Site* site, const std::vector<v1::Withdrawal>& withdrawals) {
+absl::Status SendWithdrawals(Site* site, const model::Withdrawals& withdrawals) {
   RunningEnsemble& running = *site->running;
   for (const auto& [id, server] : running.servers) {
     const absl::Status& why = server.description.status();
     if (absl::IsUnimplemented(why))
       return base::Annotate(why, absl::StrCat("server ", id, " cannot withdraw credentials"));
   }
-  v1::WithdrawRequest request;
-  for (const v1::Withdrawal& one : withdrawals) {
-    *request.add_withdrawals() = one;
-    site->folder.PutWithdrawal(one);
-  }
+  site->folder.PutWithdrawals(withdrawals);
   v1::WithdrawResponse response;
-  PANDO_RETURN_IF_ERROR(running.connection.Call(
-      CallKind::kRepeatableWrite, &v1::ClusterService::Stub::Withdraw, request, &response));
+  PANDO_RETURN_IF_ERROR(running.connection.Call(CallKind::kRepeatableWrite,
+                                                &v1::ClusterService::Stub::Withdraw,
+                                                WithdrawRequestOf(withdrawals), &response));
   PANDO_RETURN_IF_ERROR(RetryFor(site->timeout, [&] {
     running.DescribeMembers();
     for (const auto& [id, server] : running.servers) {
-      for (const v1::Withdrawal& one : withdrawals) {
-        if (!server.description.ok() || Covers(server.description->withdrawals(), one)) continue;
+      if (!server.description.ok()) continue;
+      const model::Withdrawals known = WithdrawalsOf(server.description->withdrawals());
+      for (const model::Withdrawal& one : withdrawals) {
+        if (acl::Covers(known, one)) continue;
         return absl::FailedPreconditionError(absl::StrCat(
             "server ", id,
             " still accepts the credentials: mend or stop it, and run this command again"));

@@ -3,7 +3,6 @@
 #define PANDO_CLIENTS_CLI_SETUP_WITHDRAWAL_H_
 
 #include <string>
-#include <vector>
 
 #include "absl/status/status.h"
 #include "cli/setup/site.h"
@@ -15,10 +14,10 @@ namespace pando::cli::setup {
 absl::Status WithdrawByName(Site* site, const std::string& name);
 
 // Returns the withdrawal of all certificates with this common name that have been issued so far.
-v1::Withdrawal CertificatesSoFar(const Site& site, const std::string& name);
+model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name);
 // Gives them to the ensemble and the folder, and waits for each member that answers.
 // UNIMPLEMENTED: a member is too old, and nothing was changed.
-absl::Status SendWithdrawals(Site* site, const std::vector<v1::Withdrawal>& withdrawals);
+absl::Status SendWithdrawals(Site* site, const model::Withdrawals& withdrawals);
 
 }  // namespace pando::cli::setup
 

@@ -296,7 +296,15 @@ optional, `pando` does not use it, because some servers may not have it yet. */}
 {{- end -}}
 {{- end -}}
 {{- define "pando.cliVolumes" -}}
-{{- if include "pando.hasTls" . -}}
+{{- if and (.Values.init).enabled $.withWithdrawals -}}
+{{- /* The withdrawals have a Secret of their own, so that applying older Secrets again does not take them back. */ -}}
+- name: tls
+  projected:
+    defaultMode: 0440
+    sources:
+      - secret: {name: {{ include "pando.tlsSecret" . | quote }}}
+      - secret: {name: {{ include "pando.fullname" . }}-init-withdrawn, optional: true}
+{{ else if include "pando.hasTls" . -}}
 - name: tls
   secret:
     secretName: {{ include "pando.tlsSecret" . | quote }}

@@ -181,7 +181,7 @@ spec:
         {{- with .Values.sidecars }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
-      {{- with concat (include "pando.cliVolumes" . | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
+      {{- with concat (include "pando.cliVolumes" (dict "Values" .Values "Release" .Release "withWithdrawals" true) | fromYamlArray) (include "pando.saslVolumes" . | fromYamlArray) (.Values.extraVolumes | default list) }}
       volumes: {{- toYaml . | nindent 8 }}
       {{- end }}
 {{- end }}

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "tls/ca_name.h"
 #include "tls/pem.h"
 #include "tls/renewal.h"
 #include "tls/subject.h"
@@ -16,13 +17,30 @@
 namespace pando::tls {
 namespace {
 
-absl::Status CheckSubjects(const PresentedCertificates::Withdrawn& withdrawn,
-                           const std::vector<std::string>& spellings, base::WallTime not_before) {
-  for (const std::string& subject : spellings) {
-    const auto found = withdrawn.find(subject);
-    if (found == withdrawn.end() || not_before > found->second) continue;
+// Returns the spellings of the subject of `leaf`, and the name that it and each of `issuers` have
+// as a CA. The leaf has one, too, because a file of CAs can list a certificate that signs itself.
+std::vector<std::string> NamesToWithdraw(const X509* leaf, std::string_view issuers) {
+  std::vector<std::string> names = SubjectSpellings(leaf);
+  names.push_back(CaNameOf(leaf));
+  if (const auto cas = ReadCertificates(issuers); cas.ok()) {
+    for (const X509Certificate& ca : *cas) names.push_back(CaNameOf(ca.get()));
+  }
+  return names;
+}
+
+absl::Status CheckNames(const PresentedCertificates::Withdrawn& withdrawn,
+                        const std::vector<std::string>& names, const Certificate& certificate) {
+  for (const std::string& name : names) {
+    const auto found = withdrawn.find(name);
+    if (found == withdrawn.end() || certificate.not_before > found->second) continue;
+    if (name.starts_with(kCaNamePrefix)) {
+      return absl::UnauthenticatedError(absl::StrCat(
+          "the certificate of \"", certificate.subject,
+          "\" belongs to a CA that was withdrawn: use the files from after the last `pando "
+          "rotate-ca`; if those are lost, `pando rotate-ca --at-once` makes new ones"));
+    }
     return absl::UnauthenticatedError(absl::StrCat(
-        "the certificate of \"", subject, "\" was withdrawn: ask an administrator for a new one"));
+        "the certificate of \"", name, "\" was withdrawn: ask an administrator for a new one"));
   }
   return absl::OkStatus();
 }
@@ -39,7 +57,7 @@ struct PresentedCertificates::Entry {
   const std::string leaf;
   const std::string chain;
   const Certificate certificate;
-  const std::vector<std::string> spellings;
+  const std::vector<std::string> names;  // as of NamesToWithdraw
   base::WallTime presented = {};
   std::multiset<int> sockets = {};
 };
@@ -70,8 +88,7 @@ void PresentedCertificates::SetWithdrawn(Withdrawn withdrawn) {
   const base::MutexLock lock(&mutex_);
   withdrawn_ = std::move(withdrawn);
   for (const auto& [leaf, entry] : Entries(entries_)) {
-    const absl::Status valid =
-        CheckSubjects(withdrawn_, entry->spellings, entry->certificate.not_before);
+    const absl::Status valid = CheckNames(withdrawn_, entry->names, entry->certificate);
     if (!valid.ok()) End(entry, valid);
   }
 }
@@ -79,17 +96,17 @@ void PresentedCertificates::SetWithdrawn(Withdrawn withdrawn) {
 absl::Status PresentedCertificates::CheckWithdrawn(const X509* certificate) const {
   const base::MutexLock lock(&mutex_);
   if (withdrawn_.empty()) return absl::OkStatus();
-  return CheckSubjects(withdrawn_, SubjectSpellings(certificate), Describe(certificate).not_before);
+  return CheckNames(withdrawn_, NamesToWithdraw(certificate, ""), Describe(certificate));
 }
 
 absl::StatusOr<std::shared_ptr<PresentedCertificates::Entry>> PresentedCertificates::Verify(
     const Trust& trust, std::string_view leaf, std::string_view others) const {
-  absl::StatusOr<std::string> chain =
+  const absl::StatusOr<std::string> chain =
       VerifyIssuers(leaf, others, trust.store.get(), now_(), trust.java_rules);
   if (!chain.ok()) return chain.status();
   const X509Certificate parsed = std::move(ReadCertificates(leaf)->front());
-  return std::make_shared<Entry>(Entry{std::string(leaf), *std::move(chain), Describe(parsed.get()),
-                                       SubjectSpellings(parsed.get())});
+  return std::make_shared<Entry>(Entry{std::string(leaf), *chain, Describe(parsed.get()),
+                                       NamesToWithdraw(parsed.get(), *chain)});
 }
 
 // The handshake may have begun with other CAs, so a certificate that is not known is verified here.
@@ -105,8 +122,7 @@ absl::StatusOr<PresentedCertificates::Registration> PresentedCertificates::Add(
       const auto known = entries_.find(leaf);
       if (known != entries_.end()) return Register(known->second, fd);
       if (std::exchange(verified_by, trust_) == trust_) {
-        PANDO_RETURN_IF_ERROR(
-            CheckSubjects(withdrawn_, entry->spellings, entry->certificate.not_before));
+        PANDO_RETURN_IF_ERROR(CheckNames(withdrawn_, entry->names, entry->certificate));
         entries_.emplace(entry->leaf, entry);
         return Register(entry, fd);
       }

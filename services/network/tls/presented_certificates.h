@@ -37,6 +37,7 @@ class PresentedCertificates : public std::enable_shared_from_this<PresentedCerti
   // is closed.
   using Registration = std::shared_ptr<void>;
   // The certificates of a subject are withdrawn if their validity begins at or before its time.
+  // The name of a CA (ca_name.h) stands for the certificates that are trusted through that CA.
   using Withdrawn = std::map<std::string, base::WallTime>;
   struct Use {
     Certificate certificate;
@@ -51,7 +52,8 @@ class PresentedCertificates : public std::enable_shared_from_this<PresentedCerti
   void SetTrust(const Material& material) PANDO_EXCLUDES(mutex_);
   void SetWithdrawn(Withdrawn withdrawn) PANDO_EXCLUDES(mutex_);
 
-  // Returns UNAUTHENTICATED, with the subject, if the certificate is withdrawn.
+  // Returns UNAUTHENTICATED, with the subject, if the certificate is withdrawn. Only Add looks at
+  // its issuers.
   absl::Status CheckWithdrawn(const X509* certificate) const PANDO_EXCLUDES(mutex_);
   // Adds the connection with the socket `fd`, after its handshake. `leaf` and `others` are as for
   // VerifyClient. Returns UNAUTHENTICATED if the certificate is refused by now.

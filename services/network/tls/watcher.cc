@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/log.h"
 #include "base/read_file.h"
+#include "tls/ca_name.h"
 #include "tls/presented_certificates.h"
 #include "tls/trial.h"
 
@@ -102,6 +103,11 @@ absl::Status Watcher::CheckRenewal(const Material& material) const {
   if (!rejection.empty() && FindRejection(*current(), now, options_.mutual).empty()) {
     return base::Annotate(absl::InvalidArgumentError(rejection),
                           base::FileDisplayName(options_.files.certificate));
+  }
+  // Old files that have come back would cut this server off from the others.
+  for (const X509Certificate& ca : TrustedIssuers(material.certificate_pem, material)) {
+    PANDO_RETURN_IF_ERROR(base::Annotate(current()->presented->CheckWithdrawn(ca.get()),
+                                         base::FileDisplayName(options_.files.certificate)));
   }
   return TryOut(options_, material);
 }

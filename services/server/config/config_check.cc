@@ -13,6 +13,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/text.h"
+#include "config/withdrawal_files.h"
 #include "posix/clock.h"
 #include "sasl/authenticator.h"
 #include "tls/trial.h"
@@ -113,6 +114,7 @@ absl::Status TryConfig(const Config& config) {
   if (config.replaced) PANDO_RETURN_IF_ERROR(CheckDifferences(config.replaced->differences));
   PANDO_RETURN_IF_ERROR(TryClientTls(config));
   PANDO_RETURN_IF_ERROR(TryPeerTls(config));
+  PANDO_RETURN_IF_ERROR(WithdrawalFiles(config).Read());
   // An audit log inside the data directory is not tried. That directory may not exist yet, and the
   // server creates it before it opens the audit log.
   if (!LeadsThrough(config.audit_log, config.data_dir))

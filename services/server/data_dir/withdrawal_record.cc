@@ -32,6 +32,7 @@ void WithdrawalRecord::Load(const std::string& data_dir) {
   }
   const base::MutexLock lock(&mutex_);
   all_ = *std::move(stored);
+  saved_count_ = all_.size();
   is_ahead_of_node_ = !all_.empty();
   enforce_(all_);
 }
@@ -48,6 +49,11 @@ absl::StatusOr<model::Command> WithdrawalRecord::Add(io::Disk* disk,
   }
   if (at_once) Merge(disk, withdrawals);
   return MakeWrite(merged, now);
+}
+
+void WithdrawalRecord::OnFiles(io::Disk* disk, const model::Withdrawals& in_files) {
+  const base::MutexLock lock(&mutex_);
+  Merge(disk, in_files);
 }
 
 void WithdrawalRecord::OnNode(io::Disk* disk, const std::string& encoded) {
@@ -73,11 +79,13 @@ model::Withdrawals WithdrawalRecord::all() const {
 void WithdrawalRecord::Merge(io::Disk* disk, const model::Withdrawals& more) {
   const size_t before = all_.size();
   all_.insert(more.begin(), more.end());
-  if (all_.size() == before) return;
-  is_ahead_of_node_ = true;
-  enforce_(all_);
-  base::Log(base::Severity::kInfo, "credentials were withdrawn",
-            {{"new", all_.size() - before}, {"total", all_.size()}});
+  if (all_.size() > before) {
+    is_ahead_of_node_ = true;
+    enforce_(all_);
+    base::Log(base::Severity::kInfo, "credentials were withdrawn",
+              {{"new", all_.size() - before}, {"total", all_.size()}});
+  }
+  if (disk == nullptr || std::exchange(saved_count_, all_.size()) == all_.size()) return;
   const absl::Status saved =
       io::ReplaceFile(disk, kWithdrawalsFile, codec::EncodeWithdrawals(all_));
   if (saved.ok()) return;

@@ -1,11 +1,13 @@
 // WithdrawalRecord has every withdrawal that this server has ever heard of (docs/decisions/0042).
 //
 //   Withdraw ──► this record ◄──► the node /zookeeper/withdrawn ◄──► the other servers
-//                     ▲▼
-//             the file `withdrawn`
+//                  ▲▼      ▲
+//     the file `withdrawn`  the file of that name beside the CAs (config/withdrawal_files.h)
+//     of the data directory
 //
-// The set only grows, so its copies are merged without any order. The file outlasts a repair and a
-// restore, and a server writes the node whenever that lacks something. The class is thread-safe.
+// The set only grows, so its copies are merged without any order. The file of the data directory
+// outlasts a repair and a restore, and a server writes the node whenever that lacks something. The
+// class is thread-safe.
 #ifndef PANDO_DATA_DIR_WITHDRAWAL_RECORD_H_
 #define PANDO_DATA_DIR_WITHDRAWAL_RECORD_H_
 
@@ -44,6 +46,8 @@ class WithdrawalRecord {
   // only from the node.
   absl::StatusOr<model::Command> Add(io::Disk* disk, const model::Withdrawals& withdrawals,
                                      bool at_once, base::Instant now) PANDO_EXCLUDES(mutex_);
+  // Takes those of the files beside the CAs. `disk` is null until the data directory is open.
+  void OnFiles(io::Disk* disk, const model::Withdrawals& in_files) PANDO_EXCLUDES(mutex_);
   // Takes the new data of the node.
   void OnNode(io::Disk* disk, const std::string& encoded) PANDO_EXCLUDES(mutex_);
 
@@ -63,6 +67,7 @@ class WithdrawalRecord {
   const Enforce enforce_;
   mutable base::Mutex mutex_;
   model::Withdrawals all_ PANDO_GUARDED_BY(mutex_);
+  size_t saved_count_ PANDO_GUARDED_BY(mutex_) = 0;  // of `all_`, at the last attempt to save it
   std::atomic<bool> is_ahead_of_node_ = false;
   base::Instant next_write_ PANDO_GUARDED_BY(mutex_);
 };

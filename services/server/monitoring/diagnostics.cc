@@ -151,6 +151,7 @@ std::string Diagnostics::ToJson(const CurrentState& current) const {
       {"files", {{"open", files.open}, {"max", files.max}}},
       {"certificates", certificates},
       {"refused_renewals", refused_renewals},
+      {"uninstalled_withdrawals", current.uninstalled_withdrawals},
       {"everyone_administers", EveryoneAdministers(config_)},
       {"ports", ports},
       {"replaces_zookeeper", config_.replaced.has_value()},

@@ -2,10 +2,13 @@
 
 import pathlib
 import re
+import shutil
 
 import harness
 from harness import certs
 from harness.hosts import REFUSED, USAGE, HostsCase
+
+WARNING = 4
 
 
 class Withdrawals(HostsCase):
@@ -75,7 +78,7 @@ class Withdrawals(HostsCase):
         def options(name):
             return "--ca-cert", own.path(f"{name}.crt"), "--ca-key", own.path(f"{name}.key")
 
-        for name in "first", "second":
+        for name in "first", "second", "third":
             own.sign(name, 30, constraints="basicConstraints=critical,CA:TRUE\n")
             with open(own.path(f"{name}.crt"), "a") as chain:
                 chain.write(pathlib.Path(own.path("ca.crt")).read_text())
@@ -93,6 +96,127 @@ class Withdrawals(HostsCase):
         self.hosts[1].start()
         self.admin("set", "-p", "/after", "x")
         self.assertFalse(self.gets_in(leaked, self.hosts[0]))
+        # Leaving the root withdraws it, but not an intermediate that is trusted by itself later.
+        for first_step in (), options("third"):
+            self.rotate(*first_step)
+            self.rotate()
+            self.rotate()
+        self.admin("set", "/after", "y")
+
+
+class Disasters(HostsCase):
+    def leak(self, name):
+        shutil.copy(self.dir / f"{name}.profile", self.folder / "leaked.profile")
+        return (self.folder / "leaked.profile").read_text()
+
+    def lose_data(self, *hosts):
+        for host in hosts:
+            host.stop()
+            shutil.rmtree(host.data_dir)
+
+    def test_a_withdrawn_administrator_cannot_restore_empty_servers(self):
+        self.found(1)
+        (host,) = self.hosts
+        self.admin("snapshot", "save", "before")
+        leaked = self.leak("admin")
+        shutil.copytree(self.dir, self.folder / "old")
+        self.assertIn("pando install", self.pando("withdraw", "admin"))
+        self.assertIn("withdrawal-not-installed",
+                      self.admin("doctor", "--only=certificates", "-o", "json", status=WARNING))
+        self.install()
+        self.await_clean_report()
+        self.lose_data(host)
+        self.install(folder=self.folder / "old")
+        self.assertIn("was withdrawn", self.pando("--profile=leaked.profile", "restore", "before",
+                                                  "--yes", status=REFUSED))
+        self.pando("--profile", host.root / "etc/pando/admin.profile", "restore", "before", "--yes")
+        self.assertFalse(self.gets_in(leaked, host))
+
+    def test_a_survivor_that_was_down_does_not_readmit_a_profile(self):
+        self.found(3)
+        first, second, survivor = self.hosts
+        self.pando("add-app", "shop")
+        leaked = self.leak("apps/shop")
+        self.await_voters(3)
+        survivor.stop()
+        harness.wait_until(lambda: self.pando("withdraw", "shop", "--timeout=5s", status=None),
+                           "the withdrawal")
+        self.lose_data(first, second)
+        self.install()
+        harness.wait_until(lambda: self.admin("recover-quorum", "--yes", status=None), "a recovery")
+        self.await_voters(3)
+        for host in self.hosts:
+            self.assertFalse(self.gets_in(leaked, host))
+
+    def test_a_host_keeps_the_withdrawals_of_its_own_ensemble_only(self):
+        self.found(1)
+        (host,) = self.hosts
+        offered = self.dir / "hosts" / host.name / "tls/withdrawn"
+        installed = host.root / "etc/pando/tls/withdrawn"
+        self.pando("withdraw", "monitoring")
+        self.install()
+        intact = installed.read_text()
+        offered.write_text(intact[:-5])
+        status, said = host.run_install(offered.parents[1])
+        self.assertEqual((status, installed.read_text()), (REFUSED, intact))
+        self.assertIn("tls/withdrawn is damaged", said)
+        offered.write_text('withdrawals {\r\n identity { scheme: "x509" id: "CN=a" } }', "utf-16")
+        self.install()
+        self.assertRegex(installed.read_text(), '(?s)"CN=a".*"CN=monitoring,')
+        self.lose_data(host)
+        host.config.unlink()
+        self.pando("init", host.name, f"--base-port={self.port}", "--dir=other")
+        self.install(folder=self.folder / "other")
+        self.assertEqual(installed.read_text(), "")
+
+    def rotate_and_keep_a_copy(self):
+        """Returns the administrator's profile from before the rotation."""
+        shutil.copytree(self.dir, self.folder / "old")
+        leaked = self.leak("admin")
+        for _ in range(3):
+            self.rotate()
+        return leaked
+
+    def test_old_files_do_not_bring_a_dropped_ca_back(self):
+        self.found(1)
+        (host,) = self.hosts
+        leaked = self.rotate_and_keep_a_copy()
+        old = self.folder / "old/hosts" / host.name
+        shutil.copytree(old / "tls", host.root / "etc/pando/tls", dirs_exist_ok=True)
+        harness.wait_until(lambda: "CA that was withdrawn" in (host.root / "log").read_text(),
+                           "the refusal of the files")
+        self.admin("create", "/still-served")
+        self.lose_data(host)
+        host.start()
+        harness.wait_until(lambda: self.listens(host), "its ports")
+        self.assertIn("CA that was withdrawn",
+                      self.pando("--profile=leaked.profile", "bootstrap", status=REFUSED))
+        self.assertFalse(self.gets_in(leaked, host))
+        host.stop()
+        host.config.unlink()
+        self.assertIn("was withdrawn, so nothing was changed", host.run_install(old)[1])
+
+    def test_an_old_folder_gets_back_in_after_the_restore_of_a_newer_backup(self):
+        self.found(1)
+        (host,) = self.hosts
+        leaked = self.rotate_and_keep_a_copy()
+        harness.wait_until(lambda: self.admin("get", "/zookeeper/withdrawn", status=None), "a node")
+        self.admin("create", "/kept")
+        self.admin("snapshot", "save", "newer")
+        self.lose_data(host)
+        shutil.rmtree(host.root / "etc/pando")
+        shutil.rmtree(self.dir)
+        (self.folder / "old").rename(self.dir)
+        self.install()
+        self.assertIn("has their CA as withdrawn", self.admin("restore", "newer", status=REFUSED))
+        # The command may be shut out before it has seen its own success.
+        self.admin("restore", "newer", "--yes", "--timeout=10s", status=None)
+        harness.wait_until(lambda: not self.gets_in(leaked, host), "the withdrawal of the CA")
+        self.assertIn("rotate-ca --at-once", self.pando("renew", status=REFUSED))
+        self.pando("rotate-ca", "--at-once")
+        self.install()
+        harness.wait_until(lambda: self.admin("get", "/kept", status=None), "the new files")
+        self.assertFalse(self.gets_in(leaked, host))
 
 
 if __name__ == "__main__":

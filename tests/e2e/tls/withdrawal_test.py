@@ -1,6 +1,8 @@
 """A withdrawn certificate or password stays out of every server, whatever happens to its data."""
 
+import hashlib
 import shutil
+import ssl
 import time
 
 import harness
@@ -69,7 +71,7 @@ class Connections(WithdrawalCase):
         for watch, client in renewed:
             self.assertIn("/news", str(watch.read_until("events")))
             self.assertIn("x509:CN=shop", client.who_am_i())
-        self.findings({})
+        self.findings({"withdrawal-not-installed": [1, 2, 3]})
 
     def test_a_password_ends_unless_it_comes_with_an_excepted_certificate(self):
         audit = self.folder / "audit"
@@ -102,14 +104,16 @@ class Connections(WithdrawalCase):
         harness.wait_until(lambda: not any(server.metrics()[f'pando_peer_connected{{peer="{to}"}}']
                                            for server, to in links), "the end of the channels")
         self.withdraw(SHOP)
-        report = self.findings({"withdrawal-missing": [3]})
+        report = self.findings({"withdrawal-missing": [3], "withdrawal-not-installed": [1, 2, 3]})
         self.assertIn("'CN=shop'", report.text("withdrawal-missing"))
 
 
 class Requests(WithdrawalCase):
     def test_bad_requests_withdraw_nothing(self):
         self.found()
+        own_ca = hashlib.sha256(ssl.PEM_cert_to_DER_cert(self.pem("ca"))).hexdigest()
         for says, bad in (("caller's own", certificate("CN=admin")),
+                          ("caller's own", certificate(f"ca-sha256={own_ca}")),
                           ("caller's own", password(SUPER)),
                           ("x509 and digest", {"identity": {"scheme": "ip", "id": "127.0.0.1"}}),
                           ("USER:HASH", {"identity": {"scheme": "digest", "id": "ann:plain"}}),
@@ -193,18 +197,51 @@ class Lifetime(WithdrawalCase):
         self.assert_out(*self.servers)
         self.wait_for_node()
 
-    def test_the_file_beside_the_profile_outlasts_all_disks(self):
-        profile, file = self.folder / "admin.profile", self.folder / "withdrawn"
-        profile.write_text(f"endpoints = {','.join(one.endpoint for one in self.servers)}\n")
-        for command in (("restore", "--yes", self.save()), ("bootstrap",)):
-            self.wipe(*self.servers)
-            file.write_text("withdrawals { identity {")
-            self.assertIn("is not a list of withdrawals",
-                          self.pando("--profile", profile, *command, check=False).stderr)
-            file.write_text('\ufeffwithdrawals {\r\n identity { scheme: "x509" id: "CN=shop" } }')
-            self.pando("--profile", profile, *command)
-            self.assert_out(*self.servers)
-            self.wait_for_node()
+
+class BesideTheCas(WithdrawalCase):
+    """All servers have their CAs in the test's folder, so they read the same file."""
+
+    def write(self, text):
+        (self.folder / "next").write_bytes(text.encode())
+        (self.folder / "next").replace(self.folder / "withdrawn")
+
+    def test_empty_servers_refuse_what_it_lists_and_keep_that_without_it(self):
+        self.write('\ufeffwithdrawals {\r\n identity { scheme: "x509" id: "CN=shop" } }')
+        self.spawn(*self.servers)
+        self.assert_out(*self.servers)
+        self.pando("bootstrap")
+        self.wait_for_node()
+        (self.folder / "withdrawn").unlink()
+        self.three.close()
+        self.spawn(self.servers[0])
+        self.assert_out(self.servers[0])
+
+    def test_a_copy_from_a_data_directory_outlasts_all_disks(self):
+        self.found()
+        self.pando("snapshot", "save", self.folder / "before")
+        self.withdraw(SHOP)
+        self.findings({"withdrawal-not-installed": [1, 2, 3]})
+        self.write((self.servers[0].data_dir / "withdrawn").read_text())
+        self.findings({})
+        self.wipe(*self.servers)
+        self.pando("restore", "--yes", self.folder / "before")
+        self.assert_out(*self.servers)
+
+    def test_an_unusable_file_stops_a_start_but_no_running_server(self):
+        self.found()
+        self.write('withdrawals { identity { scheme: "x509" id: "CN=shop" } }')
+        self.wait_until_known(1)
+        first, second, _ = self.servers
+        first.kill()
+        for text, says in (("withdrawals { identity {", "is not a list of withdrawals"),
+                           ('withdrawals { identity { id: "CN=a" } }', "x509 and digest")):
+            self.write(text)
+            for more in (), ("--check-config",):
+                status, said = first.run_to_end(*more)
+                self.assertNotEqual(status, 0)
+                self.assertRegex(said, f"/withdrawn: .*{says}")
+        harness.wait_until(lambda: "withdrawals cannot be reloaded" in second.log(), "the error")
+        self.assert_out(second)
 
 
 if __name__ == "__main__":

@@ -5,18 +5,17 @@
 #include <utility>
 #include <vector>
 
-#include "acl/digest.h"
-#include "acl/scheme.h"
 #include "api/connection_certificate.h"
 #include "api/to_proto.h"
+#include "api/withdrawal_list.h"
+#include "tls/ca_name.h"
 #include "tls/pem.h"
 #include "tls/subject.h"
+#include "transport/server_tls.h"
 
 namespace pando::api {
 namespace {
 
-// This is the end of the year 9999, after which no certificate can begin.
-constexpr int64_t kIssuedUntilSMax = 253'402'300'799;
 // With this many certificates, a response stays far below the usual limit of 4 MiB.
 constexpr int kDescribedCertificatesMax = 4'096;
 
@@ -52,32 +51,18 @@ void WriteDescription(const ServerDescription& in, v1::DescribeServerResponse* o
   }
 }
 
-// The errors do not repeat the identity, which may be a password that was given by mistake.
-model::Error CheckWithdrawal(const model::Withdrawal& withdrawal) {
-  const auto& [scheme, id] = withdrawal.identity;
-  if (scheme == acl::kDigestScheme) {
-    if (acl::IsDigest(id) && withdrawal.issued_until_s == 0) return {};
-    return InvalidArgument(
-        "a withdrawn password must be USER:HASH, as `pando acl digest USER` prints it, and has no "
-        "issued_until_s");
-  }
-  if (scheme != acl::kX509Scheme) {
-    return InvalidArgument("only identities of the schemes x509 and digest can be withdrawn");
-  }
-  if (id.find('=') == id.npos || !withdrawal.unless_subjects.empty()) {
-    return InvalidArgument(
-        "a withdrawn certificate must have a subject like CN=shop,O=Example, and has no "
-        "unless_subjects");
-  }
-  if (withdrawal.issued_until_s >= 0 && withdrawal.issued_until_s <= kIssuedUntilSMax) return {};
-  return InvalidArgument("issued_until_s must be 0, or a time in seconds since 1970");
-}
-
 bool WithdrawsCaller(UnaryCall* call, const model::Withdrawals& withdrawals) {
   if (frontend::FindWithdrawnPassword(withdrawals, call->caller().identities)) return true;
-  const auto chain = tls::ReadCertificates(CertificateOf(call->context()));
+  const std::string_view pem = CertificateOf(call->context());
+  const auto chain = tls::ReadCertificates(pem);
   if (!chain.ok()) return false;
-  const std::vector<std::string> subjects = tls::SubjectSpellings(chain->front().get());
+  std::vector<std::string> subjects = tls::SubjectSpellings(chain->front().get());
+  subjects.push_back(tls::CaNameOf(chain->front().get()));
+  const transport::ServerTls& port = *call->server()->options().tls;
+  for (const tls::X509Certificate& ca :
+       tls::TrustedIssuers(std::string(pem) + "\n" + port.intermediates().All(), *port.current())) {
+    subjects.push_back(tls::CaNameOf(ca.get()));
+  }
   const int64_t issued_s = tls::Describe(chain->front().get()).not_before.ms / 1000;
   return std::ranges::any_of(withdrawals, [&](const model::Withdrawal& one) {
     return std::ranges::count(subjects, one.identity.id) > 0 &&
@@ -100,14 +85,9 @@ model::Error DescribeServer(UnaryCall* call, const v1::DescribeServerRequest&,
 }
 
 model::Error Withdraw(UnaryCall* call, const v1::WithdrawRequest& in, v1::WithdrawResponse*) {
-  model::Withdrawals withdrawals;
-  for (const v1::Withdrawal& row : in.withdrawals()) {
-    model::Withdrawal withdrawal{{row.identity().scheme(), row.identity().id()},
-                                 row.issued_until_s(),
-                                 {row.unless_subjects().begin(), row.unless_subjects().end()}};
-    PANDO_RETURN_IF_INVALID(CheckWithdrawal(withdrawal));
-    withdrawals.insert(std::move(withdrawal));
-  }
+  const absl::StatusOr<model::Withdrawals> read = WithdrawalsOf(in);
+  if (!read.ok()) return InvalidArgument(static_cast<std::string>(read.status().message()));
+  const model::Withdrawals& withdrawals = *read;
   // A withdrawal cannot be undone. This check proves that an administrator remains.
   if (WithdrawsCaller(call, withdrawals)) {
     return InvalidArgument(
