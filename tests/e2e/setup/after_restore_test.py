@@ -18,6 +18,15 @@ class AfterRestore(HostsCase):
     def plan(self):
         return self.admin("restore", "last.backup", status=REFUSED)
 
+    def set_up_again(self, folder):
+        for host in self.hosts:
+            host.stop()
+            shutil.rmtree(host.root / "var/lib/pando")
+            shutil.rmtree(host.root / "etc/pando")
+        self.dir = folder
+        self.install()
+        self.admin("bootstrap")
+
     def password(self):
         return (self.dir / "apps/job.password").read_text()
 
@@ -94,17 +103,23 @@ class AfterRestore(HostsCase):
         self.save()
         self.assertNotIn("SHUTS OUT", self.plan())
 
-        for host in self.hosts:
-            host.stop()
-            shutil.rmtree(host.root / "var/lib/pando")
-            shutil.rmtree(host.root / "etc/pando")
-        self.dir = first_day
-        self.install()
-        self.admin("bootstrap")
+        self.set_up_again(first_day)
         self.await_voters(3)
         self.assertEqual(re.findall(r"SHUTS OUT server (\d)", self.plan()), ["3"])
         self.hosts[2].stop()
         self.assertEqual(re.findall(r"SHUTS OUT server (\d)", self.plan()), ["3"])
+
+    def test_the_plan_says_that_the_servers_ca_is_withdrawn(self):
+        self.found(1)
+        first_day = shutil.copytree(self.dir, self.folder / "first-day")
+        for _ in range(3):
+            self.rotate()
+        harness.wait_until(lambda: self.admin("get", "/zookeeper/withdrawn", status=None),
+                           "the withdrawal of the first CA")
+        self.save()
+        self.assertNotIn("SHUTS OUT", self.plan())
+        self.set_up_again(first_day)
+        self.assertIn("SHUTS OUT all servers", self.plan())
 
 
 if __name__ == "__main__":
