@@ -8,7 +8,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from conftest import PATIENCE, Connect, describe
+from conftest import PATIENCE, Connect, describe, eventually
 from ensemble import Ensemble
 
 import pando
@@ -48,14 +48,23 @@ def test_a_nested_block_raises_and_keeps_the_lock(connect: Connect, root: str) -
         assert is_holder(session, lock)
 
 
-def test_a_nested_call_raises_if_it_would_wait_for_ever(connect: Connect, root: str) -> None:
+@pytest.mark.parametrize("method", ["lock", "campaign"])
+def test_a_new_call_waits_for_a_block_that_its_thread_has_begun(
+    connect: Connect, root: str, method: str
+) -> None:
+    """A web framework begins the blocks of many requests in one thread, and ends them in others."""
     session = connect()
-    with session.lock(root, shared=True), session.lock(root, shared=True):
-        for acquire in (session.lock, session.campaign):
-            with pytest.raises(RuntimeError, match="is not reentrant"):
-                acquire(root)
-    with session.lock(root) as lock:
-        assert is_holder(session, lock)
+
+    def begin() -> pando.Lock:
+        lock: pando.Lock = getattr(session, method)(root)
+        return lock.__enter__()
+
+    with ThreadPoolExecutor(1) as pool:
+        first = pool.submit(begin).result()
+        second = pool.submit(begin)
+        eventually(lambda: second.done() or describe(session, root).waiting)
+        first.__exit__()
+        assert is_holder(session, second.result(PATIENCE))
 
 
 def test_each_block_has_the_first_timeout(connect: Connect, root: str) -> None:

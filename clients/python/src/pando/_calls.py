@@ -18,7 +18,7 @@ from pando._candidate import Candidate
 from pando._claim import Claim
 from pando._client import Client
 from pando._core import SessionEvent
-from pando._holding import Holding, refuse_nesting
+from pando._holding import Holding
 from pando._mirror import Mirror
 from pando._observer import Observer
 from pando._operation import Request
@@ -287,7 +287,6 @@ class Calls:
         permits: int | None,
         data: Data,
         timeout: float | None,
-        owner: object,
     ) -> Holding:
         if shared and permits is not None:
             raise ValueError("a lock is shared or has permits, not both")
@@ -296,27 +295,19 @@ class Calls:
             request.mode = lock_pb2.LOCK_MODE_SHARED
         elif permits is not None:
             request.mode, request.permits = lock_pb2.LOCK_MODE_SEMAPHORE, permits
-        return await self._claim(request, timeout, owner)
+        return await self._claim(request, timeout)
 
-    async def _campaign(
-        self, path: str, data: Data, timeout: float | None, owner: object
-    ) -> Holding:
+    async def _campaign(self, path: str, data: Data, timeout: float | None) -> Holding:
         request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
-        return await self._claim(request, timeout, owner)
+        return await self._claim(request, timeout)
 
     async def _claim(
         self,
         request: lock_pb2.LockRequest | election_pb2.CampaignRequest,
         timeout: float | None,
-        owner: object,
     ) -> Holding:
-        """`owner` is the calling thread or task. Holding checks those of later acquisitions."""
-
         async def acquire_on(client: Client, left: float | None) -> Claim:
-            claim = Claim(client, copy.copy(request))
-            if timeout is None:
-                refuse_nesting(claim, owner)
-            return await claim.acquire(left)
+            return await Claim(client, copy.copy(request)).acquire(left)
 
         async def acquire(seconds: float | None) -> Claim:
             try:
@@ -327,9 +318,7 @@ class Calls:
                 message = f"no server has said whether {request.name} is free: {error.message}"
                 raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
 
-        first = await self._run(acquire(timeout))
-        owner = None
-        return Holding(first, acquire, timeout)
+        return Holding(await self._run(acquire(timeout)), acquire, timeout)
 
     def _candidate(self, path: str, data: Data) -> Candidate:
         return Candidate(self._client, election_pb2.CampaignRequest(name=path, data=to_bytes(data)))

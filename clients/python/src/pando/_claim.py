@@ -101,14 +101,6 @@ class Claim(Resource):
             number=self.fencing_token,
         )
 
-    def waits_for(self, other: Claim) -> bool:
-        """Whether `other` is held by this session, and certain to exclude this claim."""
-        if other.client is not self.client or other._request.name != self._request.name:
-            return False
-        modes = {getattr(claim._request, "mode", 0) for claim in (self, other)}
-        sharing = ({lock_pb2.LOCK_MODE_SHARED}, {lock_pb2.LOCK_MODE_SEMAPHORE})
-        return other.held and modes not in sharing
-
     async def acquire(self, timeout: float | None) -> Self:
         """Raises LockBusyError if others hold it, and another TimedOutError if nobody answers."""
         seconds = math.inf if timeout is None else timeout

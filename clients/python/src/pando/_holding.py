@@ -16,21 +16,6 @@ from pando.errors import LockBusyError
 # Acquires the lock within that many seconds. It runs on the event loop.
 Acquire = Callable[[float | None], Awaitable[Claim]]
 
-# The holdings whose `with` blocks are open, by thread or task. Only the event loop uses it.
-_open_blocks: dict[object, list[Holding]] = {}
-
-
-def refuse_nesting(claim: Claim, owner: object) -> None:
-    """Raises if `claim` would wait for ever for a `with` block that `owner` itself is in."""
-    if any(claim.waits_for(block.claim) for block in _open_blocks.get(owner, ())):
-        raise _nested(claim)
-
-
-def _nested(claim: Claim) -> RuntimeError:
-    return RuntimeError(
-        f"{claim.description} is not reentrant, and the caller is in its `with` block"
-    )
-
 
 class Holding(Resource):
     """Its coroutines run on the event loop. Any thread may read `claim`.
@@ -48,9 +33,10 @@ class Holding(Resource):
     async def enter(self, owner: object) -> Self:
         """Waits for the end of any other block, and then acquires the lock unless it is held."""
         if owner is self._owner:
-            raise _nested(self.claim)
-        if self._timeout is None:
-            refuse_nesting(self.claim, owner)
+            raise RuntimeError(
+                f"{self.claim.description} is not reentrant, and this thread or task has begun a"
+                " `with` block of the same object"
+            )
         seconds = await self._wait_for_turn()
         try:
             if not self.claim.held:
@@ -59,15 +45,12 @@ class Holding(Resource):
             self._turn.release()
             raise
         self._owner = owner
-        _open_blocks.setdefault(owner, []).append(self)
         return self
 
     async def leave(self) -> None:
         """The next block waits for the release, or it could find the lock busy."""
         # There is no owner if ExitStack.push() ends a block that it has not begun.
         owner, self._owner = self._owner, None
-        if outer := [block for block in _open_blocks.pop(owner, ()) if block is not self]:
-            _open_blocks[owner] = outer
         try:
             await self.claim.release(self.claim.client.seconds(None))
         finally:

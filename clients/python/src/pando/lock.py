@@ -86,7 +86,7 @@ class Lock(BaseLock):
 
     A `with` block begins only while the lock is held. If it has been released or lost, entering
     acquires it again, with the first arguments and a new fencing token. Threads that share the
-    object take turns. A nested block raises RuntimeError.
+    object take turns. A nested block of the same object raises RuntimeError.
     """
 
     # Set when the session is lost or closed, or the lock's node is deleted; not by a release.

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import functools
-import threading
 from collections.abc import Callable, Coroutine, Generator, Sequence
 from concurrent.futures import Future
 from types import TracebackType
@@ -217,17 +216,11 @@ class Session(BaseSession):
         hold the lock, and UnavailableError if no server has answered. Each call has its own place
         in the queue, so threads exclude each other, and the lock is not reentrant.
         """
-        return Lock(
-            _run(
-                self._calls._lock(path, shared, permits, data, timeout, threading.current_thread())
-            )
-        )
+        return Lock(_run(self._calls._lock(path, shared, permits, data, timeout)))
 
     def campaign(self, path: str, data: Data = None, *, timeout: float | None = None) -> Leadership:
         """Enters an election, and returns once elected. Waits as lock() does."""
-        return Leadership(
-            _run(self._calls._campaign(path, data, timeout, threading.current_thread()))
-        )
+        return Leadership(_run(self._calls._campaign(path, data, timeout)))
 
     def leaderships(self, path: str, data: Data = None) -> Leaderships:
         """Stays in an election, also after a lost session, and yields each time it is elected.

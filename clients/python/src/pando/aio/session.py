@@ -130,14 +130,14 @@ class Session(BaseSession, Calls):
         timeout: float | None = None,
     ) -> Lock:
         """Acquires a lock; see pando.Session.lock. A cancelled wait leaves the queue."""
-        return Lock(await self._lock(path, shared, permits, data, timeout, asyncio.current_task()))
+        return Lock(await self._lock(path, shared, permits, data, timeout))
 
     @opener
     async def campaign(
         self, path: str, data: Data = None, *, timeout: float | None = None
     ) -> Leadership:
         """Enters an election, and returns once elected. Waits as lock() does."""
-        return Leadership(await self._campaign(path, data, timeout, asyncio.current_task()))
+        return Leadership(await self._campaign(path, data, timeout))
 
     def leaderships(self, path: str, data: Data = None) -> Leaderships:
         """Stays in an election, for `async for`; see pando.Session.leaderships."""
