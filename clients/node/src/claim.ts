@@ -256,8 +256,7 @@ export class Claim {
   }
 
   get [Symbol.asyncDispose](): () => Promise<void> {
-    this.#use.take(`the hold of ${this.ownershipPath}`, this.#left !== undefined);
-    return () => this.release();
+    return this.#use.disposer(`the hold of ${this.ownershipPath}`, () => this.release());
   }
 
   async #leave(): Promise<void> {

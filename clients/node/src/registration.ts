@@ -152,8 +152,7 @@ export class Registration {
   }
 
   get [Symbol.asyncDispose](): () => Promise<void> {
-    this.#use.take(`the registration of ${this.path}`, this.#closed !== undefined);
-    return () => this.close();
+    return this.#use.disposer(`the registration of ${this.path}`, () => this.close());
   }
 
   #end(why: PandoError): void {

@@ -318,12 +318,17 @@ export class Session {
   /**
    * Calls a unary rpc of another service, such as `LockServiceService.lock`. The call is retried
    * until a server answers it, which is safe for every rpc outside TreeService. At most 500 calls
-   * to Lock and Campaign can wait; others fail with OVERLOADED.
+   * to Lock and Campaign can wait; others fail with OVERLOADED. A field that the request lacks has
+   * its default value.
    */
   async call<
     Q extends { header?: RequestHeader | undefined },
     A extends { header?: ResponseHeader | undefined },
-  >(method: Method<Q, A>, request: Omit<Q, "header">, options: ReadOptions = {}): Promise<A> {
+  >(
+    method: Method<Q, A>,
+    request: Partial<Omit<Q, "header">>,
+    options: ReadOptions = {},
+  ): Promise<A> {
     checkOptions(options, CALL);
     const [answer] = await this.#call(method, request as Q, options);
     return answer as A;

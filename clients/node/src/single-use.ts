@@ -1,16 +1,21 @@
 /**
- * Lets one `await using` have a resource. That declaration looks up the function that disposes of
- * it before its block runs, which is the only chance to stop a block that would run without it.
+ * Keeps a second `await using` from running without its resource. That declaration looks up the
+ * function that disposes of the resource before its block runs, which is the only chance to stop it.
+ * Other code looks the function up too, so only a call of it counts as a use.
  */
 export class SingleUse {
-  #isTaken = false;
+  #isUsed = false;
 
-  /** Throws if the resource `hasEnded`, or has been given to another block. */
-  take(what: string, hasEnded: boolean): void {
-    if (hasEnded || this.#isTaken) {
-      const state = hasEnded ? "has ended" : "belongs to another block";
-      throw new TypeError(`${what} ${state}: ask the session for a new one in each "await using"`);
+  /** Returns a function that calls `dispose`. Throws if such a function has been called. */
+  disposer(what: string, dispose: () => Promise<void>): () => Promise<void> {
+    if (this.#isUsed) {
+      throw new TypeError(
+        `${what} has been disposed of: ask the session for a new one in each "await using"`,
+      );
     }
-    this.#isTaken = true;
+    return () => {
+      this.#isUsed = true;
+      return dispose();
+    };
   }
 }

@@ -186,12 +186,8 @@ test("election", async () => {
   assert.equal(await leaders.take(), undefined);
 });
 
-test("no block runs with a hold that is not its own", async () => {
+test("looking up the disposer is no use of a hold, but a second block is refused", async () => {
   const session = await world.connect(undefined, PATIENT);
-  const enter = async (hold: AsyncDisposable) => {
-    await using _ = hold;
-    assert.fail("the block has run");
-  };
   for (const make of [
     () => session.lock(world.root),
     () => session.campaign(world.root),
@@ -199,13 +195,24 @@ test("no block runs with a hold that is not its own", async () => {
   ]) {
     const hold = await make();
     {
+      // A container of dependencies asks whether there is a disposer before it takes one.
+      assert.equal(typeof hold[Symbol.asyncDispose], "function");
       await using _ = hold;
-      await assert.rejects(enter(hold), /belongs to another block/);
     }
-    await assert.rejects(enter(hold), /has ended/);
+    assert.deepEqual(await session.children(world.root), []);
+    await assert.rejects(async () => {
+      await using _ = hold;
+    }, /has been disposed of/);
   }
-  const lock = await session.lock(world.root);
-  await session.delete(lock.ownershipPath);
-  await eventually("the loss", async () => lock.lost.aborted);
-  await assert.rejects(enter(lock), /has ended/);
+});
+
+test("a lock that is released or lost can still be disposed of", async () => {
+  const session = await world.connect(undefined, PATIENT);
+  const released = await session.lock(world.root);
+  await released.release();
+  await released[Symbol.asyncDispose]();
+  const lost = await session.lock(world.root);
+  await session.delete(lost.ownershipPath);
+  await eventually("the loss", async () => lost.lost.aborted);
+  await lost[Symbol.asyncDispose]();
 });
