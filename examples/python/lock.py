@@ -18,7 +18,7 @@ def stop_when_lost(lock: pando.Lock) -> None:
 
 with (
     pando.connect(os.environ["PANDO_ENDPOINTS"], session_timeout=2) as session,
-    session.lock(f"/locks/{sys.argv[1]}") as lock,
+    session.mutex(f"/locks/{sys.argv[1]}") as lock,
 ):
     # The token is higher than that of every earlier holder. A resource outside Pando that the lock
     # protects should refuse any token lower than the highest it has seen.

@@ -26,7 +26,7 @@ interceptors = aio_client_interceptors(provider)
 with (
     pando.connect(os.environ["PANDO_ENDPOINTS"], interceptors=interceptors) as session,
     tracer.start_as_current_span("report"),
-    session.lock("/locks/traced"),
+    session.mutex("/locks/traced"),
     # Reads and writes share one stream, so give them spans of your own where you need them.
     tracer.start_as_current_span("write"),
 ):

@@ -30,7 +30,7 @@ from pando.errors import (
     WrongClusterError,
 )
 from pando.feed import ClosableFeed, Feed
-from pando.lock import Leadership, Lock
+from pando.lock import Leadership, Lock, Mutex
 from pando.options import Options, Tls, identities_file
 from pando.registration import Registration
 from pando.session import Session, connect
@@ -54,6 +54,7 @@ __all__ = [
     "Leaderships",
     "Lock",
     "LockBusyError",
+    "Mutex",
     "NoLeaderError",
     "NoNodeError",
     "NoParentError",

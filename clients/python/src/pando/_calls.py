@@ -13,12 +13,13 @@ from typing import Any, TypeVar
 
 import grpc
 
+from pando._blocks import Blocks
 from pando._bridge import wait_async
 from pando._candidate import Candidate
 from pando._claim import Claim
 from pando._client import Client
 from pando._core import SessionEvent
-from pando._holding import Holding
+from pando._holding import Acquire, Holding
 from pando._mirror import Mirror
 from pando._observer import Observer
 from pando._operation import Request
@@ -301,11 +302,17 @@ class Calls:
         request = election_pb2.CampaignRequest(name=path, data=to_bytes(data))
         return await self._claim(request, timeout)
 
+    def _blocks(self, path: str, data: Data, timeout: float | None) -> Blocks:
+        request = lock_pb2.LockRequest(name=path, data=to_bytes(data))
+        return Blocks(self._client, path, self._acquirer(request), timeout)
+
     async def _claim(
-        self,
-        request: lock_pb2.LockRequest | election_pb2.CampaignRequest,
-        timeout: float | None,
+        self, request: lock_pb2.LockRequest | election_pb2.CampaignRequest, timeout: float | None
     ) -> Holding:
+        acquire = self._acquirer(request)
+        return Holding(await self._run(acquire(timeout)), acquire, timeout)
+
+    def _acquirer(self, request: lock_pb2.LockRequest | election_pb2.CampaignRequest) -> Acquire:
         async def acquire_on(client: Client, left: float | None) -> Claim:
             return await Claim(client, copy.copy(request)).acquire(left)
 
@@ -318,7 +325,7 @@ class Calls:
                 message = f"no server has said whether {request.name} is free: {error.message}"
                 raise UnavailableError(message, "", grpc.StatusCode.UNAVAILABLE) from None
 
-        return Holding(await self._run(acquire(timeout)), acquire, timeout)
+        return acquire
 
     def _candidate(self, path: str, data: Data) -> Candidate:
         return Candidate(self._client, election_pb2.CampaignRequest(name=path, data=to_bytes(data)))

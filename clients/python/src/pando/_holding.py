@@ -2,19 +2,15 @@
 
 from __future__ import annotations
 
-import asyncio
-import contextlib
-from collections.abc import Awaitable, Callable
-from typing import Self
-
-import grpc
+from collections.abc import Callable, Coroutine
+from typing import Any, Self
 
 from pando._bridge import Resource
 from pando._claim import Claim
-from pando.errors import LockBusyError
+from pando._turn import Turn
 
 # Acquires the lock within that many seconds. It runs on the event loop.
-Acquire = Callable[[float | None], Awaitable[Claim]]
+Acquire = Callable[[float | None], Coroutine[Any, Any, Claim]]
 
 
 class Holding(Resource):
@@ -26,8 +22,7 @@ class Holding(Resource):
     def __init__(self, claim: Claim, acquire: Acquire, timeout: float | None) -> None:
         self.claim = claim
         self._acquire: Acquire | None = acquire
-        self._timeout = timeout
-        self._turn = asyncio.Lock()
+        self._turn = Turn(claim.description, timeout)
         self._owner: object = None  # The thread or the task whose block is open.
 
     async def enter(self, owner: object) -> Self:
@@ -37,12 +32,12 @@ class Holding(Resource):
                 f"{self.claim.description} is not reentrant, and this thread or task has begun a"
                 " `with` block of the same object"
             )
-        seconds = await self._wait_for_turn()
+        seconds = await self._turn.take()
         try:
             if not self.claim.held:
                 await self._acquire_again(seconds)
         except BaseException:
-            self._turn.release()
+            self._turn.give_back()
             raise
         self._owner = owner
         return self
@@ -55,7 +50,7 @@ class Holding(Resource):
             await self.claim.release(self.claim.client.seconds(None))
         finally:
             if owner is not None:
-                self._turn.release()
+                self._turn.give_back()
 
     def retire(self) -> None:
         """Forbids further acquisitions, because its `leaderships` loop has gone on. Thread-safe."""
@@ -63,22 +58,6 @@ class Holding(Resource):
 
     def _abandon(self) -> None:
         self.claim.client.clean_up(self.leave())
-
-    async def _wait_for_turn(self) -> float | None:
-        """Returns what is left of the timeout."""
-        with contextlib.suppress(TimeoutError):
-            async with asyncio.timeout(self._timeout) as limit:
-                await self._turn.acquire()
-            if (deadline := limit.when()) is None:
-                return None
-            return max(round(deadline - asyncio.get_running_loop().time(), 3), 0.0)
-        raise LockBusyError(
-            f"did not get {self.claim.description} within {self._timeout} s, because another thread"
-            " or task uses the same object",
-            "TIMEOUT",
-            grpc.StatusCode.DEADLINE_EXCEEDED,
-            {"busy": "true"},
-        )
 
     async def _acquire_again(self, seconds: float | None) -> None:
         if self._acquire is None:

@@ -1,4 +1,4 @@
-"""Lock and Leadership: what Session.lock and Session.campaign return."""
+"""Mutex, Lock and Leadership: what Session.mutex, Session.lock and Session.campaign return."""
 
 from __future__ import annotations
 
@@ -6,6 +6,7 @@ import threading
 from concurrent.futures import Future
 from typing import Self
 
+from pando._blocks import Blocks
 from pando._bridge import wait
 from pando._claim import Claim
 from pando._client import Client
@@ -112,6 +113,23 @@ class Lock(BaseLock):
 
     def __exit__(self, *_: object) -> None:
         wait(self._leave())
+
+
+class Mutex:
+    """An exclusive lock that is held only inside a `with` block, which gives the acquired Lock.
+
+    It may be kept, and shared between threads. Like threading.Lock, it does not ask which thread
+    calls: a block may end in another thread than it began in, and a nested block waits for ever.
+    """
+
+    def __init__(self, blocks: Blocks) -> None:
+        self._blocks = blocks
+
+    def __enter__(self) -> Lock:
+        return Lock(wait(self._blocks.begin()).holding)
+
+    def __exit__(self, *_: object) -> None:
+        wait(self._blocks.end())
 
 
 class Leadership(Lock):

@@ -22,7 +22,7 @@ from pando._values import Acl, Data
 from pando.cache import Discovery, TreeCache
 from pando.elections import Leaders, Leaderships
 from pando.feed import Feed
-from pando.lock import Leadership, Lock
+from pando.lock import Leadership, Lock, Mutex
 from pando.options import Options, Tls
 from pando.registration import Registration
 from pando.transaction import Transaction
@@ -201,6 +201,13 @@ class Session(BaseSession):
 
     # --- Locks and elections ------------------------------------------------------------------
 
+    def mutex(self, path: str, *, data: Data = None, timeout: float | None = None) -> Mutex:
+        """Returns an exclusive lock that holds nothing yet, to be kept and entered with `with`.
+
+        Each block acquires it as lock() does with these arguments, and releases it at its end.
+        """
+        return Mutex(self._calls._blocks(path, data, timeout))
+
     def lock(
         self,
         path: str,
@@ -210,7 +217,7 @@ class Session(BaseSession):
         data: Data = None,
         timeout: float | None = None,
     ) -> Lock:
-        """Acquires a lock: exclusive, shared with other shared holders, or one of `permits`.
+        """Acquires a lock now: exclusive, shared with other shared holders, or one of `permits`.
 
         Waits without limit, or for `timeout`; 0 tries once. It then raises LockBusyError if others
         hold the lock, and UnavailableError if no server has answered. Each call has its own place

@@ -6,7 +6,15 @@ A cancelled call leaves no lock, watch or registration behind; a write that was 
 
 from pando.aio.elections import Leaders, Leaderships
 from pando.aio.feeds import ClosableFeed, Feed, Watch
-from pando.aio.objects import Discovery, Leadership, Lock, Registration, Transaction, TreeCache
+from pando.aio.objects import (
+    Discovery,
+    Leadership,
+    Lock,
+    Mutex,
+    Registration,
+    Transaction,
+    TreeCache,
+)
 from pando.aio.session import Session, connect
 
 __all__ = [
@@ -17,6 +25,7 @@ __all__ = [
     "Leadership",
     "Leaderships",
     "Lock",
+    "Mutex",
     "Registration",
     "Session",
     "Transaction",

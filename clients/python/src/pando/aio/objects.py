@@ -8,6 +8,7 @@ import inspect
 from collections.abc import Callable
 from typing import Self
 
+from pando._blocks import Blocks
 from pando._bridge import background, running_inbox, wait_async
 from pando._claim import Claim
 from pando._values import Data
@@ -43,6 +44,19 @@ class Lock(BaseLock):
 
     async def __aexit__(self, *_: object) -> None:
         await wait_async(self._leave())
+
+
+class Mutex:
+    """An exclusive lock that is held only inside an `async with` block; see pando.Mutex."""
+
+    def __init__(self, blocks: Blocks) -> None:
+        self._blocks = blocks
+
+    async def __aenter__(self) -> Lock:
+        return Lock((await wait_async(self._blocks.begin())).holding)
+
+    async def __aexit__(self, *_: object) -> None:
+        await wait_async(self._blocks.end())
 
 
 class Leadership(Lock):

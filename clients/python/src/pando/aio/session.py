@@ -19,7 +19,15 @@ from pando._values import Acl, Data
 from pando.aio._opening import opener
 from pando.aio.elections import Leaders, Leaderships
 from pando.aio.feeds import Feed, Watch
-from pando.aio.objects import Discovery, Leadership, Lock, Registration, Transaction, TreeCache
+from pando.aio.objects import (
+    Discovery,
+    Leadership,
+    Lock,
+    Mutex,
+    Registration,
+    Transaction,
+    TreeCache,
+)
 from pando.options import Options, Tls
 from pando.v1 import tree_pb2 as tree
 
@@ -118,6 +126,10 @@ class Session(BaseSession, Calls):
     ) -> Watch:
         """Watches targets; see pando.Session.watch."""
         return Watch(await self._watch(targets, start_revision, send_initial, timeout))
+
+    def mutex(self, path: str, *, data: Data = None, timeout: float | None = None) -> Mutex:
+        """Returns a lock that holds nothing yet, for `async with`; see pando.Session.mutex."""
+        return Mutex(self._blocks(path, data, timeout))
 
     @opener
     async def lock(

@@ -97,7 +97,8 @@ public class HeldLock implements AutoCloseable {
     if (closed.getAndSet(true)) {
       Log.write(
           Level.WARNING,
-          claim.name() + " was closed again, but is held only once: acquire it for each try block");
+          claim.name()
+              + " was closed again, but is held only once: keep a Session.mutex, and acquire it for each try block");
     }
     release();
   }

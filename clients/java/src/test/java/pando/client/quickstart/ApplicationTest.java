@@ -17,9 +17,10 @@ class ApplicationTest {
   @Test
   void aLockIsLostWithItsSession() {
     Session session = server.connect();
-    HeldLock lock = session.lock("/locks/report");
-    server.expire(session); // or breakConnections(), stop() and start()
-    lock.lost().join();
-    assertFalse(lock.isHeld());
+    try (HeldLock lock = session.mutex("/locks/report").acquire()) {
+      server.expire(session); // or breakConnections(), stop() and start()
+      lock.lost().join();
+      assertFalse(lock.isHeld());
+    }
   }
 }

@@ -8,6 +8,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.NameResolverRegistry;
 import pando.client.HeldLock;
 import pando.client.Leadership;
+import pando.client.Mutex;
 import pando.client.PandoException;
 import pando.client.PandoNameResolverProvider;
 import pando.client.Registration;
@@ -44,9 +45,11 @@ public final class Quickstart {
   public static void objects(Session session) {
     // An ephemeral node, which is deleted when its session ends.
     session.create("/worker", "busy", NodeKind.NODE_KIND_EPHEMERAL);
-    // A lock, and a transaction that throws CompareFailed unless the lock is still held.
-    try (HeldLock lock = session.lock("/locks/report")) {
+    // A mutex holds nothing until it is acquired. Keep it, and share it between threads.
+    Mutex mutex = session.mutex("/locks/report");
+    try (HeldLock lock = mutex.acquire()) {
       lock.lost().thenAccept(why -> System.out.println("stop working: " + why));
+      // This throws CompareFailed unless the lock is still held.
       session.transaction().when(lock.guard()).create("/report", "done").commitOrFail();
     }
     // An election. Others call session.leader or session.observe.
