@@ -4,6 +4,8 @@
 #include <utility>
 #include <variant>
 
+#include "absl/strings/numbers.h"
+#include "absl/strings/str_cat.h"
 #include "base/check.h"
 
 namespace pando::sim {
@@ -16,7 +18,7 @@ constexpr base::Duration kBackoffMax = milliseconds(300);
 constexpr base::Duration kRefusedBackoff = milliseconds(1'000);
 // Limit of a snapshot's chunks in flight.
 constexpr size_t kChunksUnderWayMax = 4;
-constexpr char kAnonymous[] = "?";
+constexpr char kAddressPrefix[] = "sim:";
 
 uint64_t BulkBytes(const io::PeerMessage& message) {
   uint64_t bytes = 0;
@@ -31,18 +33,31 @@ uint64_t BulkBytes(const io::PeerMessage& message) {
 
 }  // namespace
 
+std::string AddressOfHost(model::ServerId host) {
+  return absl::StrCat(kAddressPrefix, host.value());
+}
+
 struct Network::Server {
+  // Returns the host at which this server calls `peer`.
+  model::ServerId HostOf(model::ServerId peer) const {
+    for (const auto& [host, address] : wanted) {
+      if (address.id == peer) return host;
+    }
+    return peer;
+  }
+
   uint64_t incarnation = 0;
   Endpoint endpoint;
   io::PeerHello hello;
-  // The peers it wants channels to, with their addresses.
-  std::map<model::ServerId, std::string> wanted;
+  // The peers it wants channels to, by their hosts.
+  std::map<model::ServerId, io::PeerAddress> wanted;
 };
 
 struct Network::Channel {
   io::ChannelId id;
   model::ServerId from;
   model::ServerId to;
+  model::ServerId peer;  // This is the id by which the sender knows the host `to`.
   uint64_t from_incarnation = 0;
   uint64_t to_incarnation = 0;
   bool open = true;
@@ -57,6 +72,7 @@ struct Network::Channel {
 struct Network::Transfer {
   model::ServerId from;
   model::ServerId to;
+  model::ServerId peer;  // This is as in Channel.
   uint64_t from_incarnation = 0;
   uint64_t to_incarnation = 0;
   bool ended = false;
@@ -79,9 +95,12 @@ class Network::SimPeers : public io::Peers {
   }
   void Send(model::ServerId to, std::vector<io::PeerMessage> messages) override {
     if (Server* self = network_->Find(id_, incarnation_))
-      network_->Send(*self, to, std::move(messages));
+      network_->Send(*self, self->HostOf(to), std::move(messages));
   }
-  bool IsCongested(model::ServerId to) override { return network_->IsCongested(id_, to); }
+  bool IsCongested(model::ServerId to) override {
+    const Server* const self = network_->Find(id_, incarnation_);
+    return self != nullptr && network_->IsCongested(id_, self->HostOf(to));
+  }
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override {
     if (Server* self = network_->Find(id_, incarnation_)) {
       network_->Refuse(*self, channel, refusal, std::move(detail));
@@ -183,6 +202,13 @@ model::ServerId Network::IdAt(const std::string& address) const {
   return {};
 }
 
+model::ServerId Network::HostOf(const io::PeerAddress& peer) const {
+  if (!routes_by_address_) return peer.id ? peer.id : IdAt(peer.address);
+  uint64_t host = 0;
+  CHECK(absl::SimpleAtoi(peer.address.substr(sizeof(kAddressPrefix) - 1), &host));
+  return model::ServerId(host);
+}
+
 void Network::PostEvent(model::ServerId id, uint64_t incarnation, base::Duration delay,
                         io::Event event) {
   schedule_->After(delay, [this, id, incarnation, event = std::move(event)]() mutable {
@@ -227,11 +253,11 @@ void Network::Leave(model::ServerId id, bool silent) {
 
 void Network::SetPeers(Server& server, io::PeerHello hello, std::vector<io::PeerAddress> peers) {
   server.hello = std::move(hello);
-  std::map<model::ServerId, std::string> wanted;
+  std::map<model::ServerId, io::PeerAddress> wanted;
   for (const io::PeerAddress& peer : peers) {
-    const model::ServerId id = peer.id ? peer.id : IdAt(peer.address);
+    const model::ServerId id = HostOf(peer);
     // A channel to an address alone differs from one to the known member at that address.
-    if (id && id != server.endpoint.id) wanted[id] = peer.address + (peer.id ? "" : kAnonymous);
+    if (id && id != server.endpoint.id) wanted[id] = peer;
   }
   std::vector<std::shared_ptr<Channel>> unwanted;
   for (const auto& [pair, channel] : channels_) {
@@ -261,10 +287,8 @@ void Network::PlanConnect(model::ServerId from, model::ServerId to, base::Durati
 void Network::Connect(Server& from, model::ServerId to) {
   const model::ServerId id = from.endpoint.id;
   Server* const called = Find(to);
-  std::string address = from.wanted[to];
-  const bool anonymous = address.ends_with(kAnonymous);
-  if (anonymous) address.pop_back();
-  if (called == nullptr || called->endpoint.address != address || Blocked(id, to)) {
+  const io::PeerAddress& peer = from.wanted[to];
+  if (called == nullptr || called->endpoint.address != peer.address || Blocked(id, to)) {
     PlanConnect(id, to, Uniform(kBackoffMin, kBackoffMax));
     return;
   }
@@ -272,12 +296,13 @@ void Network::Connect(Server& from, model::ServerId to) {
   channel->id = io::ChannelId(++last_channel_);
   channel->from = id;
   channel->to = to;
+  channel->peer = routes_by_address_ ? peer.id : to;
   channel->from_incarnation = from.incarnation;
   channel->to_incarnation = called->incarnation;
   channel->last_arrival = schedule_->now() + Delay();
   channels_[{id, to}] = channel;
   ++totals_.channels_opened;
-  from.endpoint.post(io::PeerReady{anonymous ? model::ServerId() : to, called->hello.cluster});
+  from.endpoint.post(io::PeerReady{peer.id, called->hello.cluster});
   schedule_->At(
       channel->last_arrival,
       [this, channel, event = io::Event(io::PeerOpened{channel->id, from.hello})]() mutable {
@@ -381,7 +406,7 @@ void Network::Refuse(Server& server, io::ChannelId id, io::Refusal refusal, std:
     server.endpoint.post(io::PeerClosed{id});
     if (!Blocked(refused->to, refused->from)) {
       PostEvent(refused->from, refused->from_incarnation, Delay(),
-                io::PeerRefused{refused->to, refusal, std::move(detail)});
+                io::PeerRefused{refused->peer, refusal, std::move(detail)});
     }
     PlanConnect(refused->from, refused->to, kRefusedBackoff);
     return;
@@ -437,8 +462,9 @@ std::shared_ptr<io::ScanSink> Network::SendSnapshot(Server& from, model::ServerI
   auto transfer = std::make_shared<Transfer>();
   transfer->from = from.endpoint.id;
   transfer->from_incarnation = from.incarnation;
-  transfer->to = to;
-  if (const Server* called = Find(to)) transfer->to_incarnation = called->incarnation;
+  transfer->to = from.HostOf(to);
+  transfer->peer = to;
+  if (const Server* called = Find(transfer->to)) transfer->to_incarnation = called->incarnation;
   return std::make_shared<SnapshotSink>(this, std::move(transfer));
 }
 
@@ -447,7 +473,7 @@ void Network::EndTransfer(const std::shared_ptr<Transfer>& transfer, bool good) 
   ++(good ? totals_.snapshots_sent : totals_.snapshots_broken);
   transfer->receiver = nullptr;
   PostEvent(transfer->from, transfer->from_incarnation, Delay(),
-            io::SnapshotSent{transfer->to, good});
+            io::SnapshotSent{transfer->peer, good});
 }
 
 }  // namespace pando::sim

@@ -66,11 +66,14 @@ struct NetworkTotals {
   uint64_t snapshots_broken = 0;
 };
 
+// Returns the peer address of the host with this number.
+std::string AddressOfHost(model::ServerId host);
+
 class Network {
  public:
   // A running server, as the others reach it.
   struct Endpoint {
-    model::ServerId id;
+    model::ServerId id;  // This is the number of its host.
     std::string address;
     std::function<void(io::Event)> post;
     // Called when a peer sends a snapshot with this mark; returns null to refuse it.
@@ -89,6 +92,10 @@ class Network {
   // Removes a server. Its channels are reset at once or, if `silent`, found dead only later.
   void Leave(model::ServerId id, bool silent);
 
+  // From now on a call reaches the host that has the called address, whatever its number is. So a
+  // server can move to another host, and a copy of it can be called back. Otherwise a server is
+  // reached only on the host whose number is its id.
+  void RouteByAddress() { routes_by_address_ = true; }
   void SetFaults(NetworkFaults faults) { faults_ = faults; }
   // Breaks the channels whose queued data needs longer than `backlog_max` to leave its sender.
   void BreakCongested(base::Duration backlog_max);
@@ -120,6 +127,8 @@ class Network {
   Server* Find(model::ServerId id, uint64_t incarnation);
   // Returns none if no server with this address is running.
   model::ServerId IdAt(const std::string& address) const;
+  // Returns the host that a call to `peer` goes to, or none.
+  model::ServerId HostOf(const io::PeerAddress& peer) const;
   void PostEvent(model::ServerId id, uint64_t incarnation, base::Duration delay, io::Event event);
 
   void SetPeers(Server& server, io::PeerHello hello, std::vector<io::PeerAddress> peers);
@@ -143,6 +152,7 @@ class Network {
   Schedule* const schedule_;
   base::Rng rng_;
   NetworkFaults faults_;
+  bool routes_by_address_ = false;
   uint64_t last_incarnation_ = 0;
   uint64_t last_channel_ = 0;
   std::map<model::ServerId, std::unique_ptr<Server>> servers_;

@@ -96,6 +96,7 @@ store::Identity SimLoader::IdentityIn(const std::string& dir) const {
 
 SimLoader::Outcome SimLoader::Load(const model::Damage* known) {
   using model::DamagedPart;
+  if (options_.stops_before_loading) return {absl::UnavailableError("the power is off")};
   const auto damaged = [](DamagedPart part, const std::string& what) {
     return Outcome{absl::DataLossError(what), model::Damage{part, what}};
   };

@@ -47,6 +47,8 @@ class SimLoader : public store::DataLoader {
     wal::Options wal;
     base::WallTime now;
     const StoredState* upload = nullptr;
+    // The start moves files, and then fails, as if the power had gone.
+    bool stops_before_loading = false;
   };
   struct Loaded {
     std::optional<store::DataDir> dir;

@@ -16,8 +16,6 @@
 namespace pando::sim {
 namespace {
 
-std::string AddressOf(model::ServerId id) { return absl::StrCat("sim:", id.value()); }
-
 bool Same(const model::ChangeBatch* a, const model::ChangeBatch* b) {
   if (a == nullptr || b == nullptr) return a == b;
   if (a->changes.size() != b->changes.size()) return false;
@@ -125,17 +123,17 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
   options.self = {
       .id = options_.id,
       .storage = storage_,
-      .peer_address = AddressOf(options_.advertised_host ? options_.advertised_host : host()),
+      .peer_address = AddressOfHost(options_.advertised_host ? options_.advertised_host : host()),
       .version_min = options_.holds_upgrades ? model::kVersionMinOfHolder : 1,
       .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(
-        id == options_.id ? options.self : model::Member{.id = id, .peer_address = AddressOf(id)});
+        id == options_.id ? options.self : model::Member{.id = id, .peer_address = AddressOfHost(id)});
   }
   for (const auto& [id, address] : options_.mistyped) {
     options.initial_membership.Find(id)->peer_address = address;
   }
-  for (const model::ServerId id : options_.join) options.join_addresses.push_back(AddressOf(id));
+  for (const model::ServerId id : options_.join) options.join_addresses.push_back(AddressOfHost(id));
   options.needs_bootstrap = options_.needs_bootstrap;
   options.cluster = options_.cluster;
   options.self_repair = RepairsItself();
@@ -183,7 +181,7 @@ bool SimServer::RepairsItself() const {
   return options_.self_repair && options_.machine_version_max >= model::kSelfRepairVersion;
 }
 
-std::optional<store::Started> SimServer::OpenDataDir(SimLoader::Loaded* loaded) {
+SimLoader::Options SimServer::LoaderOptions() {
   wal::Options wal;
   wal.segment_bytes = options_.wal_segment_bytes;
   // As in server/data_dir/start.cc: an old copy of the data dir does not repeat a start count.
@@ -191,7 +189,24 @@ std::optional<store::Started> SimServer::OpenDataDir(SimLoader::Loaded* loaded) 
   wal.tail_bytes_max = options_.raft.tail_bytes_max;
   // A successor's revision and term follow the clock only from 2026 on.
   const base::WallTime in_2027{Wall().ms + 100'000'000'000};
-  SimLoader loader({disk_.get(), &data_, &rng_, options_.id, storage_, wal, in_2027, &upload_});
+  return {disk_.get(), &data_, &rng_, options_.id, storage_, wal, in_2027, &upload_};
+}
+
+void SimServer::LosePowerInRestart(uint64_t operations) {
+  CHECK(!running());
+  disk_->MakeRenamesAtomic();
+  disk_->StopAfter(operations);
+  SimLoader::Options options = LoaderOptions();
+  options.stops_before_loading = true;
+  SimLoader loader(std::move(options));
+  CHECK(!store::StartDataDir(disk_.get(), &loader,
+                             {RepairsItself(), std::exchange(restart_cause_, {}), Wall()})
+             .ok());
+  disk_ = disk_->Crash(&rng_);
+}
+
+std::optional<store::Started> SimServer::OpenDataDir(SimLoader::Loaded* loaded) {
+  SimLoader loader(LoaderOptions());
   const absl::StatusOr<store::Started> started = store::StartDataDir(
       disk_.get(), &loader, {RepairsItself(), std::exchange(restart_cause_, {}), Wall()});
   if (!started.ok()) {
@@ -262,7 +277,7 @@ void SimServer::Start() {
   if (options_.network != nullptr) {
     process->peers = options_.network->Join(
         {.id = host(),
-         .address = AddressOf(host()),
+         .address = AddressOfHost(host()),
          .post = post,
          .receive = [store = process->store.get()](const io::StateMark& mark) {
            auto receiver = store->Receive(mark);
@@ -462,9 +477,12 @@ void SimServer::Turn() {
   }
   process->replica->Flush(schedule_->now(), Wall());
   if (!stop_reason_.empty()) return Kill();
-  if (!std::holds_alternative<std::monostate>(restart_cause_)) {
+  if (restarting()) {
     Kill();
-    return Start();
+    if (options_.restart_time == base::Duration(0)) return Start();
+    return schedule_->After(options_.restart_time, [this, number = incarnation_] {
+      if (number == incarnation_ && restarting()) Start();
+    });
   }
   if (!process->set_aside.empty() && gauges().not_serving.empty()) {
     CHECK(store::DeleteSetAside(disk_.get(), std::exchange(process->set_aside, {})).ok());

@@ -18,6 +18,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/rng.h"
@@ -75,6 +76,8 @@ struct SimServerOptions {
   model::ServerId host;
   // The host whose address it advertises; none: its own.
   model::ServerId advertised_host;
+  // A server that restarts by itself is down for this long.
+  base::Duration restart_time{0};
   // The peer addresses in `initial` that are not those of the servers.
   std::map<model::ServerId, std::string> mistyped;
 };
@@ -106,6 +109,12 @@ class SimServer {
   // REQUIRES: the server is running. After a power loss, only some of the unsynced data is left.
   void Kill();
   void LosePower();
+  // Cuts the power of a server that is down for a restart, after so many operations on its disk.
+  void LosePowerInRestart(uint64_t operations);
+  bool restarting() const { return !std::holds_alternative<std::monostate>(restart_cause_); }
+  // The next start is on another host. REQUIRES: the server is not running.
+  void MoveTo(model::ServerId host) { options_.host = host; }
+  model::ServerId host() const { return options_.host ? options_.host : options_.id; }
   bool running() const { return process_ != nullptr; }
   // Why the server must never run again on its data, and does not; empty if it may.
   const std::string& stop_reason() const { return stop_reason_; }
@@ -197,6 +206,7 @@ class SimServer {
   struct Process;
 
   bool RepairsItself() const;
+  SimLoader::Options LoaderOptions();
   // Returns nullopt, and sets the stop reason, if the start is refused.
   std::optional<store::Started> OpenDataDir(SimLoader::Loaded* loaded);
   SimData& data() { return data_[storage_]; }
@@ -206,7 +216,6 @@ class SimServer {
   base::WallTime Wall() const;
   void Applied(const io::StoreWrite& write);
   void ApplyDiskSpace();
-  model::ServerId host() const { return options_.host ? options_.host : options_.id; }
   replica::Observer Observer(store::DataDir* dir);
   replica::Options ReplicaOptions(model::StartCount start) const;
 

@@ -3,14 +3,12 @@
 #include <cstdio>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/confirmation.h"
-#include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/recovery_plan.h"
 #include "cli/ensemble/succession.h"
 #include "cli/ensemble/survey.h"
@@ -25,8 +23,7 @@ struct RecoverQuorumArguments {
 
 absl::StatusOr<RecoveryPlan> FetchRecoveryPlan(const Globals& globals,
                                                const std::set<int64_t>& declared_lost) {
-  Connection connection = globals.ConnectWithoutRoot();
-  const absl::StatusOr<Survey> survey = TakeSurvey(&connection, connection.options().timeout);
+  const absl::StatusOr<Survey> survey = TakeSettledSurvey(globals.ConnectWithoutRoot());
   if (!survey.ok()) return survey.status();
   return PlanRecovery(*survey, declared_lost);
 }
@@ -41,31 +38,9 @@ absl::Status ConfirmRecovery(const Globals& globals, const std::set<int64_t>& de
     return absl::FailedPreconditionError("nothing was changed");
   }
   const absl::StatusOr<RecoveryPlan> now = FetchRecoveryPlan(globals, declared_lost);
-  if (!now.ok() || *now == plan) return now.status();
+  if (!now.ok() || now->HasSameEffect(plan)) return now.status();
   return absl::FailedPreconditionError(
       "the servers' state differs from what was shown, so nothing was changed; run this again");
-}
-
-// Returns the id of the restored ensemble.
-absl::StatusOr<uint64_t> Recover(const ConnectionOptions& to_survivor, const RecoveryPlan& plan) {
-  ConnectionOptions options = to_survivor;
-  options.cluster = plan.cluster;
-  Connection connection(std::move(options));
-  // The address may be that of a load balancer. Both calls use the same connection to it.
-  v1::StatusResponse status;
-  PANDO_RETURN_IF_ERROR(AskStatus(&connection, &status));
-  if (status.header().server_id() != plan.survivor) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("server ", plan.survivor, " no longer answers at ", plan.address,
-                     ", so nothing was changed; name each server's own address in --endpoints"));
-  }
-  v1::RecoverQuorumResponse response;
-  const absl::Status called =
-      connection.Call(CallKind::kWrite, &v1::ClusterService::Stub::RecoverQuorum,
-                      v1::RecoverQuorumRequest(), &response);
-  // The restart may have cut off the response. WaitForSuccessor finds out what has happened.
-  if (!absl::IsAborted(called)) PANDO_RETURN_IF_ERROR(called);
-  return WaitForSuccessor(to_survivor, status.server(), to_survivor.timeout);
 }
 
 absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArguments& arguments) {
@@ -76,9 +51,13 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
   std::fputs(RecoveryPlanText(*plan).c_str(), stderr);
   if (!arguments.yes) PANDO_RETURN_IF_ERROR(ConfirmRecovery(globals, *declared_lost, *plan));
 
-  const ConnectionOptions to_survivor =
-      OptionsForAnyServer(globals.Connect(), plan->address, plan->tls_server_name);
-  const absl::StatusOr<uint64_t> cluster = Recover(to_survivor, *plan);
+  const Connection connection = globals.ConnectWithoutRoot();
+  const v1::StatusResponse& survivor =
+      plan->has_leader ? v1::StatusResponse::default_instance()
+                       : plan->servers.at(plan->survivor).status;
+  const absl::StatusOr<uint64_t> cluster =
+      RunSuccession(connection, SuccessionSteps(*plan, connection.options().timeout),
+                    static_cast<uint64_t>(RowOf(survivor, plan->survivor).disk_bytes()));
   if (!cluster.ok()) return cluster.status();
   const std::string id = ClusterIdText(*cluster);
   switch (globals.FormatOr(Format::kTable)) {
@@ -104,7 +83,7 @@ void AddRecoverQuorum(CommandLine* line) {
                  "Go on with the newest data after a majority of the voters has lost theirs",
                  RunRecoverQuorum);
   AddList(command, "--lost", &arguments->lost,
-          "Voters that do not answer, and whose data you give up")
+          "Servers whose data you give up: they are down, or in a rival ensemble")
       ->type_name("ID,…");
   command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
   command->footer(

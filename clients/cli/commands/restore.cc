@@ -37,8 +37,8 @@ absl::StatusOr<RestorePlan> FetchRestorePlan(const Globals& globals,
                                              const RestoreArguments& arguments) {
   const absl::StatusOr<std::set<int64_t>> lost = ParseLostServers(arguments.lost);
   if (!lost.ok()) return lost.status();
-  Connection connection = globals.ConnectWithoutRoot();
-  const absl::StatusOr<Survey> survey = TakeSurvey(&connection, connection.options().timeout);
+  const Connection connection = globals.ConnectWithoutRoot();
+  const absl::StatusOr<Survey> survey = TakeSettledSurvey(connection);
   if (!survey.ok()) return survey.status();
   return PlanRestore(*survey, connection.options().endpoints, *lost);
 }
@@ -107,42 +107,15 @@ absl::Status UploadBackup(Connection* connection, const BackupSource& backup, ui
 // Returns the id of the restored ensemble, once all servers that have answered serve it.
 absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePlan& plan,
                                         const BackupSource& backup, int64_t above) {
-  const auto options_for = [&](const Survey::Answer& server) {
-    return OptionsForAnyServer(globals.ConnectWithoutRoot(), server.address,
-                               server.tls_server_name);
-  };
+  const Connection connection = globals.ConnectWithoutRoot();
   const Survey::Answer& first = plan.servers.at(plan.first);
-  v1::RestoreRequest request;
-  request.set_storage_id(first.status.server().storage_id());
-  request.set_upload_id(uint64_t{std::random_device()()} + 1);
-  request.set_above_revision(std::max(above, plan.last_revision));
-  request.mutable_additional_members()->Add(plan.additional_members.begin(),
-                                            plan.additional_members.end());
-  Connection connection(options_for(first));
-  PANDO_RETURN_IF_ERROR(base::Annotate(UploadBackup(&connection, backup, request.upload_id()),
-                                       "nothing was changed"));
-  v1::RestoreResponse response;
-  const absl::Status called =
-      connection.Call(CallKind::kWrite, &v1::ClusterService::Stub::Restore, request, &response);
-  // The restart may have cut off the response. WaitForSuccessor finds out what has happened.
-  if (!absl::IsAborted(called)) PANDO_RETURN_IF_ERROR(called);
-
-  const std::chrono::milliseconds time_max =
-      connection.options().timeout + std::chrono::seconds(30 + backup.facts().bytes / model::kMiB);
-  absl::StatusOr<uint64_t> cluster =
-      WaitForSuccessor(options_for(first), first.status.server(), time_max);
-  if (!cluster.ok()) return cluster;
-  for (const auto& [id, server] : plan.servers) {
-    const v1::ServerState& before = server.status.server();
-    if (id == plan.first || before.last_log_revision() == 0) continue;
-    AskToFollow(options_for(server), before.storage_id(), *cluster);
-  }
-  const auto deadline = Connection::Clock::now() + time_max;
-  for (const auto& [id, server] : plan.servers) {
-    PANDO_RETURN_IF_ERROR(
-        WaitForFollower(options_for(server), server.status.server(), *cluster, deadline));
-  }
-  return cluster;
+  Connection to_first(OptionsForAnyServer(connection, first.address, first.tls_server_name));
+  const uint64_t upload = uint64_t{std::random_device()()} + 1;
+  PANDO_RETURN_IF_ERROR(
+      base::Annotate(UploadBackup(&to_first, backup, upload), "nothing was changed"));
+  return RunSuccession(connection,
+                       SuccessionSteps(plan, upload, above, connection.options().timeout),
+                       backup.facts().bytes);
 }
 
 void PrintRestored(Format format, uint64_t cluster, const std::set<int64_t>& servers) {

@@ -8,6 +8,7 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
 #include "cli/output/output.h"
+#include "model/lineage.h"
 
 namespace pando::cli {
 namespace {
@@ -94,6 +95,32 @@ absl::Status CheckOneEnsemble(const Survey& survey) {
           "the servers belong to separate ensembles with the same cluster id: ", ServerAt(*a),
           " leads one, and ", ServerAt(*b), " leads another"));
     }
+  }
+  return absl::OkStatus();
+}
+
+bool AreRelated(uint64_t a, uint64_t b) {
+  return a == 0 || b == 0 || a == b ||
+         model::IsRestoredFrom(model::ClusterId(a), model::ClusterId(b)) ||
+         model::IsRestoredFrom(model::ClusterId(b), model::ClusterId(a));
+}
+
+std::map<uint64_t, std::set<int64_t>> ServersByCluster(const Survey& survey) {
+  std::map<uint64_t, std::set<int64_t>> servers;
+  for (const Survey::Answer& answer : survey.answers) {
+    if (answer.cluster() != 0 && IsRelevant(survey, answer))
+      servers[answer.cluster()].insert(answer.id());
+  }
+  return servers;
+}
+
+absl::Status CheckNoUnfinishedSuccessor(const Survey& survey) {
+  for (const Survey::Answer& answer : survey.answers) {
+    if (!answer.status.server().has_unfinished_successor()) continue;
+    return absl::AbortedError(
+        absl::StrCat("server ", answer.id(),
+                     " waits for an earlier `pando restore` or `pando recover-quorum` to finish, "
+                     "and goes back to its old data if that command has ended"));
   }
   return absl::OkStatus();
 }

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 
@@ -18,6 +19,16 @@ std::string ServersText(const std::set<int64_t>& ids);
 
 // Returns FAILED_PRECONDITION, and names them, if the servers belong to separate ensembles.
 absl::Status CheckOneEnsemble(const Survey& survey);
+
+// Returns true if the two ids are of one ensemble, before and after restores, or if one is 0.
+bool AreRelated(uint64_t a, uint64_t b);
+
+// Returns the ids of the servers of each ensemble that matters to the one at the endpoints.
+std::map<uint64_t, std::set<int64_t>> ServersByCluster(const Survey& survey);
+
+// Returns ABORTED if a server waits for a command to finish its successor. That state ends by
+// itself, and no other command can be planned until then.
+absl::Status CheckNoUnfinishedSuccessor(const Survey& survey);
 
 // Returns the servers that have the state of `pando snapshot restore`, and no ensemble yet.
 std::set<int64_t> ServersInRestore(const Survey& survey);

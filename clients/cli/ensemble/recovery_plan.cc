@@ -2,6 +2,9 @@
 
 #include <algorithm>
 #include <iterator>
+#include <tuple>
+#include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -13,10 +16,6 @@ namespace pando::cli {
 namespace {
 
 absl::Status CheckSurvivor(const Survey::Answer& answer) {
-  if (answer.status.leader_id() != 0) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "server ", answer.status.leader_id(), " leads the ensemble, so it needs no recovery"));
-  }
   if (answer.status.has_server()) return absl::OkStatus();
   return absl::FailedPreconditionError(
       absl::StrCat("server ", answer.id(),
@@ -35,11 +34,81 @@ absl::Status CheckDeclaredLost(const Census& census, int64_t id) {
       absl::StrCat("--lost names server ", id, ", but it is running with its data"));
 }
 
+bool AreOfOneLine(const std::map<uint64_t, std::set<int64_t>>& clusters) {
+  return std::ranges::all_of(
+      clusters, [&](const auto& one) { return AreRelated(one.first, clusters.begin()->first); });
+}
+
+// Takes the servers of all ensembles but one out of the survey, and makes them the plan's rivals.
+// The ensemble that stays is the one with a server that the operator has not declared lost.
+absl::Status SetRivalsApart(const std::set<int64_t>& declared_lost, Survey* survey,
+                            RecoveryPlan* plan) {
+  std::map<uint64_t, std::set<int64_t>> clusters = ServersByCluster(*survey);
+  if (clusters.size() < 2 || !AreOfOneLine(clusters)) return CheckOneEnsemble(*survey);
+  const std::map<uint64_t, std::set<int64_t>> all = clusters;
+  std::erase_if(clusters,
+                [&](const auto& one) { return std::ranges::includes(declared_lost, one.second); });
+  if (clusters.size() != 1) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(CheckOneEnsemble(*survey).message(), ". ", CommandsThatDecide(*survey)));
+  }
+  survey->cluster = clusters.begin()->first;
+  std::erase_if(survey->answers, [&](const Survey::Answer& answer) {
+    const auto found = all.find(answer.cluster());
+    if (found == all.end() || found->first == survey->cluster) return false;
+    if (!found->second.contains(answer.id()) || answer.address.empty()) return true;
+    plan->rivals.insert(answer.id());
+    plan->servers[answer.id()] = answer;
+    return true;
+  });
+  return CheckOneEnsemble(*survey);
+}
+
+// Returns the plan for an ensemble that has a leader, whose only task is to give up the rivals.
+absl::StatusOr<RecoveryPlan> PlanBesideLeader(const Survey::Answer& member, RecoveryPlan plan) {
+  if (plan.rivals.empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        "server ", member.status.leader_id(), " leads the ensemble, so it needs no recovery"));
+  }
+  plan.cluster = member.cluster();
+  plan.survivor = member.status.leader_id();
+  plan.has_leader = true;
+  return plan;
+}
+
+std::string RivalsText(const RecoveryPlan& plan) {
+  std::string text;
+  for (const int64_t id : plan.rivals) {
+    const Survey::Answer& rival = plan.servers.at(id);
+    absl::StrAppend(&text, "- Server ", id, " gives up the data of cluster ",
+                    ClusterIdText(rival.cluster()), ", up to revision ",
+                    rival.status.server().last_log_revision(),
+                    ", and keeps it in a folder before-recovery-TIME.\n  The writes that only "
+                    "that cluster has are lost, even if they were acknowledged.\n");
+  }
+  return text;
+}
+
 }  // namespace
 
-absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
+bool RecoveryPlan::HasSameEffect(const RecoveryPlan& other) const {
+  const auto storage = [](const auto& server) {
+    return server.second.status.server().storage_id();
+  };
+  const auto effect = [](const RecoveryPlan& plan) {
+    return std::tie(plan.cluster, plan.last_revision, plan.has_leader, plan.lost, plan.silent,
+                    plan.outdated, plan.rivals);
+  };
+  return effect(*this) == effect(other) &&
+         std::ranges::equal(servers, other.servers, {}, storage, storage);
+}
+
+absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& whole_survey,
                                           const std::set<int64_t>& declared_lost) {
-  PANDO_RETURN_IF_ERROR(CheckOneEnsemble(survey));
+  PANDO_RETURN_IF_ERROR(CheckNoUnfinishedSuccessor(whole_survey));
+  Survey survey = whole_survey;
+  RecoveryPlan plan;
+  PANDO_RETURN_IF_ERROR(SetRivalsApart(declared_lost, &survey, &plan));
   if (const std::set<int64_t> restored = ServersInRestore(survey); !restored.empty()) {
     return absl::FailedPreconditionError(
         absl::StrCat("a backup was restored on ", ServersText(restored),
@@ -52,8 +121,15 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
         "no server that answers has the ensemble's data: name all servers in --endpoints. If none "
         "has it, restore a backup (docs/disaster-recovery.md)");
   }
-  for (const Survey::Answer* one : survey.OfEnsemble()) PANDO_RETURN_IF_ERROR(CheckSurvivor(*one));
-  for (const int64_t id : declared_lost) PANDO_RETURN_IF_ERROR(CheckDeclaredLost(census, id));
+  for (const Survey::Answer* one : survey.OfEnsemble()) {
+    if (one->status.leader_id() != 0) return PlanBesideLeader(*one, std::move(plan));
+    PANDO_RETURN_IF_ERROR(CheckSurvivor(*one));
+    plan.stopped_for = std::max(plan.stopped_for, one->status.server().rival_cluster_id());
+  }
+  for (const int64_t id : declared_lost) {
+    const bool is_only_rival = plan.rivals.contains(id) && !census.intact.contains(id);
+    if (!is_only_rival) PANDO_RETURN_IF_ERROR(CheckDeclaredLost(census, id));
+  }
   std::set<int64_t> unknown;
   std::copy_if(
       census.silent.begin(), census.silent.end(), std::inserter(unknown, unknown.end()),
@@ -65,38 +141,72 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
         "the network. To give up their data, add --lost ",
         absl::StrJoin(unknown, ",")));
   }
-  RecoveryPlan plan{.cluster = survey.cluster,
-                    .survivor = census.newest->id(),
-                    .address = census.newest->address,
-                    .tls_server_name = census.newest->tls_server_name,
-                    .last_revision = census.newest->status.server().last_log_revision(),
-                    .lost = census.lost,
-                    .silent = census.silent,
-                    .outdated = {}};
+  plan.cluster = survey.cluster;
+  plan.survivor = census.newest->id();
+  plan.last_revision = census.newest->status.server().last_log_revision();
+  plan.lost = census.lost;
+  plan.silent = census.silent;
+  std::erase_if(plan.silent, [&](int64_t id) { return plan.rivals.contains(id); });
   // A server on an earlier directory of this ensemble lacks its member's data, but is not empty.
   for (const Survey::Answer* answer : survey.OfEnsemble()) {
     plan.outdated.insert(answer->id());
     plan.lost.erase(answer->id());
+    if (!answer->address.empty()) plan.servers[answer->id()] = *answer;
   }
   plan.outdated.erase(plan.survivor);
+  plan.servers[plan.survivor] = *census.newest;
   census.lost.insert(declared_lost.begin(), declared_lost.end());
-  if (!census.HasLostMajority()) {
+  // Servers that have stopped for another ensemble elect no leader, however many they are.
+  if (!census.HasLostMajority() && plan.stopped_for == 0) {
     return absl::FailedPreconditionError(
         "a majority of the voters has its data, so it can elect a leader without a loss: `pando "
         "doctor` says what prevents that");
   }
-  if (plan.address.empty()) {
+  if (census.newest->address.empty()) {
     return absl::UnavailableError(
         absl::StrCat("server ", plan.survivor, " has the newest log, but has stopped answering"));
   }
   return plan;
 }
 
+std::string CommandsThatDecide(const Survey& survey) {
+  const std::map<uint64_t, std::set<int64_t>> clusters = ServersByCluster(survey);
+  if (clusters.size() < 2 || !AreOfOneLine(clusters)) return "";
+  std::vector<std::string> choices;
+  for (const auto& [kept, servers] : clusters) {
+    std::set<int64_t> others;
+    for (const auto& [cluster, ids] : clusters) {
+      if (cluster != kept) others.insert(ids.begin(), ids.end());
+    }
+    // A copy has the id of its original, so --lost cannot name the one without the other.
+    if (std::ranges::includes(others, servers)) continue;
+    const bool serves = std::ranges::any_of(survey.answers, [kept = kept](const auto& answer) {
+      return answer.cluster() == kept && answer.status.server().not_serving().empty();
+    });
+    choices.insert(serves ? choices.begin() : choices.end(),
+                   absl::StrCat("To keep cluster ", ClusterIdText(kept),
+                                serves ? ", which serves" : ", which does not serve",
+                                ", run `pando recover-quorum --lost ", absl::StrJoin(others, ","),
+                                "`."));
+  }
+  return absl::StrJoin(choices, " ");
+}
+
 std::string RecoveryPlanText(const RecoveryPlan& plan) {
+  if (plan.has_leader) {
+    return absl::StrCat("Cluster ", ClusterIdText(plan.cluster),
+                        " has a leader, and goes on with its data and its sessions.\n\n",
+                        RivalsText(plan));
+  }
   std::string text = absl::StrCat(
-      "Cluster ", ClusterIdText(plan.cluster), " has lost its majority. Server ", plan.survivor,
-      " has the newest log, up to revision ", plan.last_revision,
+      "Cluster ", ClusterIdText(plan.cluster),
+      plan.stopped_for == 0
+          ? " has lost its majority"
+          : absl::StrCat(" has stopped serving, because it has met cluster ",
+                         ClusterIdText(plan.stopped_for)),
+      ". Server ", plan.survivor, " has the newest log, up to revision ", plan.last_revision,
       ",\nand would go on as the only voter of a restored ensemble with a new cluster id.\n\n",
+      RivalsText(plan),
       "- Writes that server ", plan.survivor,
       " has not received are lost, even if they were acknowledged.\n",
       "- All sessions end, with their ephemeral nodes and locks. A client that reaches no server\n"
@@ -109,8 +219,9 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
   }
   if (!plan.silent.empty()) {
     absl::StrAppend(&text, "- The old data of ", ServersText(plan.silent),
-                    " is set aside as soon as the restored ensemble reaches it.\n  Until then, a "
-                    "majority of such servers would serve beside it.\n");
+                    " is set aside as soon as the restored ensemble reaches it. If it has newer\n"
+                    "  writes, its server only stops serving. Until then, a majority of such "
+                    "servers would serve beside the restored ensemble.\n");
   }
   if (!plan.outdated.empty()) {
     absl::StrAppend(

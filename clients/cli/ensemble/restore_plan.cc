@@ -1,6 +1,7 @@
 #include "cli/ensemble/restore_plan.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 
 #include "absl/strings/str_cat.h"
@@ -8,7 +9,6 @@
 #include "base/host_name.h"
 #include "base/host_port.h"
 #include "base/status.h"
-#include "cli/ensemble/comparison.h"
 #include "model/lineage.h"
 
 namespace pando::cli {
@@ -139,6 +139,28 @@ absl::Status CheckSilentVoters(const RestorePlan& plan, const std::set<int64_t>&
       "name them in --endpoints. If you are sure that they are down, name them in --lost"));
 }
 
+// The newest logs stay longest.
+void ChooseReplacedLast(const std::set<int64_t>& voters, const std::set<int64_t>& declared_lost,
+                        RestorePlan* plan) {
+  std::vector<const Survey::Answer*> holders;
+  for (const auto& [id, answer] : plan->servers) {
+    if (id != plan->first && answer.cluster() != 0 && answer.cluster() == plan->cluster())
+      holders.push_back(&answer);
+  }
+  std::ranges::stable_sort(holders, std::greater<>(), [](const Survey::Answer* one) {
+    return std::pair(one->status.server().last_log_term(),
+                     one->status.server().last_log_revision());
+  });
+  auto remaining = static_cast<size_t>(std::ranges::count_if(
+      plan->silent, [&](int64_t id) { return voters.contains(id) && !declared_lost.contains(id); }));
+  for (const Survey::Answer* holder : holders) {
+    const bool votes = voters.contains(holder->id());
+    if (votes && 2 * (remaining + 1) > voters.size()) continue;
+    remaining += votes;
+    plan->replaced_last.insert(holder->id());
+  }
+}
+
 }  // namespace
 
 bool RestorePlan::HasSameServers(const RestorePlan& other) const {
@@ -149,15 +171,10 @@ bool RestorePlan::HasSameServers(const RestorePlan& other) const {
          std::ranges::equal(servers, other.servers, {}, storage, storage);
 }
 
-bool AreRelated(uint64_t a, uint64_t b) {
-  return a == 0 || b == 0 || a == b ||
-         model::IsRestoredFrom(model::ClusterId(a), model::ClusterId(b)) ||
-         model::IsRestoredFrom(model::ClusterId(b), model::ClusterId(a));
-}
-
 absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
                                         const std::vector<std::string>& endpoints,
                                         const std::set<int64_t>& declared_lost) {
+  PANDO_RETURN_IF_ERROR(CheckNoUnfinishedSuccessor(survey));
   RestorePlan plan;
   for (const Survey::Answer& answer : survey.answers) {
     if (answer.address.empty() || !IsMeant(survey, answer)) continue;
@@ -189,6 +206,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
   }
   if (voters.empty()) AddListedServers(endpoints, &plan, &voters);
   PANDO_RETURN_IF_ERROR(CheckSilentVoters(plan, voters, declared_lost));
+  ChooseReplacedLast(voters, declared_lost, &plan);
   return plan;
 }
 

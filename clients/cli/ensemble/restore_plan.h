@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "cli/ensemble/comparison.h"
 #include "cli/ensemble/survey.h"
 
 namespace pando::cli {
@@ -29,11 +30,12 @@ struct RestorePlan {
   std::set<int64_t> silent;
   // These servers of --initial-cluster do not answer, and no endpoint names their hosts.
   std::set<int64_t> left_out;
+  // These servers keep their data until the successor is finished. Together with the silent ones,
+  // they are no majority of the old ensemble. With the first one, they can go on with it if the
+  // command is interrupted.
+  std::set<int64_t> replaced_last;
   int64_t last_revision = 0;
 };
-
-// Returns true if the two ids are of one ensemble, before and after restores, or if one is 0.
-bool AreRelated(uint64_t a, uint64_t b);
 
 // Returns FAILED_PRECONDITION, with what to do instead, if the servers do not belong together, or
 // if those that do not answer could go on as an ensemble and are not in `declared_lost`.

@@ -1,24 +1,73 @@
 #include "cli/ensemble/succession.h"
 
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <future>
+#include <map>
 #include <thread>
+#include <variant>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
-#include "base/quantity.h"
+#include "base/overloaded.h"
 #include "base/text.h"
+#include "cli/ensemble/comparison.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "model/limits.h"
 
 namespace pando::cli {
 namespace {
 
 constexpr std::chrono::milliseconds kSuccessionPollInterval{100};
+// A silent server must not hold up a round for so long that the successor is abandoned.
+constexpr std::chrono::milliseconds kSuccessionPollTimeMax{3'000};
 
-// Returns an empty status while the server restarts.
-v1::StatusResponse PollStatus(const ConnectionOptions& options) {
-  std::this_thread::sleep_for(kSuccessionPollInterval);
-  Connection connection(options);
-  v1::StatusResponse status;
-  return AskStatus(&connection, &status).ok() ? status : v1::StatusResponse();
+ConnectionOptions OptionsFor(const Connection& connection, const Survey::Answer& server) {
+  return OptionsForAnyServer(connection, server.address, server.tls_server_name);
+}
+
+ServerStatuses PollServers(const Connection& connection,
+                           const std::map<int64_t, Survey::Answer>& servers) {
+  std::map<int64_t, std::future<v1::StatusResponse>> questions;
+  for (const auto& [id, server] : servers) {
+    ConnectionOptions options = OptionsFor(connection, server);
+    options.timeout = std::min(options.timeout, kSuccessionPollTimeMax);
+    questions[id] = std::async(std::launch::async, [options] {
+      Connection to_server(options);
+      v1::StatusResponse status;
+      return AskStatus(&to_server, &status).ok() ? status : v1::StatusResponse();
+    });
+  }
+  ServerStatuses statuses;
+  for (auto& [id, question] : questions) {
+    // Another server may answer at the address of a load balancer.
+    if (v1::StatusResponse status = question.get(); status.server().id() == id)
+      statuses[id] = std::move(status);
+  }
+  return statuses;
+}
+
+absl::Status SendToServer(const ConnectionOptions& options, const ServerCall::Request& request) {
+  using Stub = v1::ClusterService::Stub;
+  const auto send = [&](auto method, const auto& typed, auto response) {
+    return Connection(options).Call(CallKind::kWrite, method, typed, &response);
+  };
+  return std::visit(base::Overloaded{
+                        [&](const v1::RestoreRequest& typed) {
+                          return send(&Stub::Restore, typed, v1::RestoreResponse());
+                        },
+                        [&](const v1::RecoverQuorumRequest& typed) {
+                          return send(&Stub::RecoverQuorum, typed, v1::RecoverQuorumResponse());
+                        },
+                        [&](const v1::FollowSuccessorRequest& typed) {
+                          return send(&Stub::FollowSuccessor, typed, v1::FollowSuccessorResponse());
+                        },
+                        [&](const v1::FinishSuccessorRequest& typed) {
+                          return send(&Stub::FinishSuccessor, typed, v1::FinishSuccessorResponse());
+                        },
+                    },
+                    request);
 }
 
 }  // namespace
@@ -36,63 +85,49 @@ absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string
   return ids;
 }
 
-absl::StatusOr<uint64_t> WaitForSuccessor(const ConnectionOptions& options,
-                                          const v1::ServerState& before,
-                                          std::chrono::milliseconds time_max) {
-  const auto deadline = Connection::Clock::now() + time_max;
-  v1::ServerState now;
-  bool has_failed = false;
-  do {
-    const v1::StatusResponse status = PollStatus(options);
-    now = status.server();
-    if (now.id() != before.id()) continue;
-    const bool has_old_data = now.storage_id() == before.storage_id();
-    // A server with a failing disk may get a new data directory from the old ensemble instead.
-    has_failed = now.start_id() != before.start_id() &&
-                 (has_old_data || now.lost_data() || !now.restore_error().empty());
-    if (!has_failed && !has_old_data && status.header().cluster_id() != 0)
-      return status.header().cluster_id();
-  } while (!has_failed && Connection::Clock::now() < deadline);
-  if (has_failed || now.storage_id() == before.storage_id()) {
-    return absl::FailedPreconditionError(absl::StrCat(
-        "server ", before.id(), " still runs with its old data, and nothing was changed: ",
-        now.restore_error().empty() ? "its log says why" : base::Printable(now.restore_error())));
-  }
-  return absl::AbortedError(absl::StrCat(
-      "after ", base::FormatDuration(time_max), ", server ", before.id(),
-      " has not finished; a large tree takes longer. See its log, and `pando status`"));
-}
-
-// Most servers are restarting for the successor already, so an error means nothing yet.
-void AskToFollow(const ConnectionOptions& options, uint64_t storage, uint64_t successor) {
-  v1::FollowSuccessorRequest request;
-  request.set_storage_id(storage);
-  request.set_successor_id(successor);
-  v1::FollowSuccessorResponse response;
-  Connection(options)
-      .Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::FollowSuccessor, request,
-            &response)
-      .IgnoreError();
-}
-
-absl::Status WaitForFollower(const ConnectionOptions& options, const v1::ServerState& before,
-                             uint64_t successor, Connection::Clock::time_point deadline) {
-  const int64_t id = before.id();
-  std::string why;
-  do {
-    const v1::StatusResponse status = PollStatus(options);
-    why = status.server().id() == id ? status.server().not_serving() : "it does not answer";
-    const uint64_t cluster = status.header().cluster_id();
-    if (why.empty() && cluster == successor) return absl::OkStatus();
-    if (cluster != 0 && cluster != successor) AskToFollow(options, before.storage_id(), successor);
-    if (cluster == 0 && status.has_server() && status.server().configured_cluster_id() == 0) {
-      AskToFollow(options, /*storage=*/0, successor);
+absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection) {
+  const std::chrono::milliseconds timeout = connection.options().timeout;
+  const auto deadline = Connection::Clock::now() + SuccessionSteps::kFinishWithinMin + 2 * timeout;
+  size_t answers_before = 0;
+  while (true) {
+    // A connection keeps to the first ensemble that has answered, which may be gone by now.
+    Connection fresh(connection.options());
+    absl::StatusOr<Survey> survey = TakeSurvey(&fresh, timeout);
+    if (!survey.ok() || Connection::Clock::now() >= deadline) return survey;
+    const absl::Status settled = CheckNoUnfinishedSuccessor(*survey);
+    // The server does not answer while it restarts with its old data.
+    if (settled.ok() && survey->answers.size() >= answers_before) return survey;
+    if (answers_before == 0) {
+      std::fputs(absl::StrCat(settled.message(), "; waiting for that\n").c_str(), stderr);
+      answers_before = survey->answers.size();
     }
-  } while (Connection::Clock::now() < deadline);
-  return absl::FailedPreconditionError(
-      absl::StrCat("the backup is restored, but server ", id, " does not serve it yet: ",
-                   why.empty() ? "it still serves its old data, so stop it" : base::Printable(why),
-                   ". See `pando doctor`"));
+    std::this_thread::sleep_for(kSuccessionPollInterval);
+  }
+}
+
+absl::StatusOr<uint64_t> RunSuccession(const Connection& connection, SuccessionSteps steps,
+                                       uint64_t bytes) {
+  const auto send = [&](const ServerCall& call) {
+    return SendToServer(OptionsFor(connection, steps.servers().at(call.server)), call.request);
+  };
+  if (steps.order()) {
+    // The restart may have cut off the response. The steps find out what has happened.
+    const absl::Status ordered = send(*steps.order());
+    if (!ordered.ok() && !absl::IsAborted(ordered)) return ordered;
+  }
+  const std::chrono::milliseconds time_max =
+      connection.options().timeout + std::chrono::seconds(30 + bytes / model::kMiB);
+  auto deadline = Connection::Clock::now() + time_max;
+  while (!steps.result()) {
+    if (Connection::Clock::now() >= deadline) return steps.TimeoutError(time_max);
+    std::this_thread::sleep_for(kSuccessionPollInterval);
+    const SuccessionSteps::Stage before = steps.stage();
+    for (const ServerCall& call : steps.Next(PollServers(connection, steps.servers()))) {
+      steps.OnResponse(call, send(call));
+    }
+    if (steps.stage() != before) deadline = Connection::Clock::now() + time_max;
+  }
+  return *steps.result();
 }
 
 }  // namespace pando::cli

@@ -1,8 +1,7 @@
-// These are the steps by which `pando restore` and `pando recover-quorum` replace an ensemble.
+// These functions carry out `pando restore` and `pando recover-quorum` on real servers.
 #ifndef PANDO_CLIENTS_CLI_ENSEMBLE_SUCCESSION_H_
 #define PANDO_CLIENTS_CLI_ENSEMBLE_SUCCESSION_H_
 
-#include <chrono>
 #include <cstdint>
 #include <set>
 #include <string>
@@ -10,6 +9,7 @@
 
 #include "absl/status/statusor.h"
 #include "cli/connection/connection.h"
+#include "cli/ensemble/succession_steps.h"
 #include "cli/ensemble/survey.h"
 
 namespace pando::cli {
@@ -17,18 +17,13 @@ namespace pando::cli {
 // Parses the values of --lost.
 absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string>& words);
 
-// Waits until the server that was in the state `before` leads the successor, and returns its id.
-absl::StatusOr<uint64_t> WaitForSuccessor(const ConnectionOptions& options,
-                                          const v1::ServerState& before,
-                                          std::chrono::milliseconds time_max);
+// Takes a survey. If a server has an unfinished successor, it first waits for that to end.
+absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection);
 
-// Tells a server to follow the successor, and to set the data directory `storage` aside if it still
-// has that.
-void AskToFollow(const ConnectionOptions& options, uint64_t storage, uint64_t successor);
-// Waits until the server that was in the state `before` serves as a member of the successor. An
-// empty server may have founded another ensemble since then, and is told to set that aside.
-absl::Status WaitForFollower(const ConnectionOptions& options, const v1::ServerState& before,
-                             uint64_t successor, Connection::Clock::time_point deadline);
+// Makes the calls of `steps`, and returns the id of the ensemble that the servers then have. The
+// time that they get grows with `bytes`, which is the size of the data.
+absl::StatusOr<uint64_t> RunSuccession(const Connection& connection, SuccessionSteps steps,
+                                       uint64_t bytes);
 
 }  // namespace pando::cli
 
