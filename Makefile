@@ -15,7 +15,7 @@
 SUITES := test test-long test-go lint sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test \
   compat convert-test kerberos-test apps mashup-test console-test doctor-test deploy-test alerts-test backup-test grpc-test \
   package-test image-test kubernetes-test newcomer-test soak
-.PHONY: run check test-all package bench compare careless-operator mutants programs release clients mashup format docs clean $(SUITES)
+.PHONY: run check test-all package bench compare crash-points careless-operator mutants programs release clients mashup format docs clean $(SUITES)
 # The prerequisites of a target are made in their order, so one that lacks a toolchain says so before it builds.
 .NOTPARALLEL:
 
@@ -168,7 +168,14 @@ doctor-test: programs
 sim:
 	@scripts/install-deps tests
 	@scripts/sim $(ARGS)
-	@test -n "$(SEED)" || $(MAKE) --no-print-directory careless-operator mutants
+	@test -n "$(SEED)$(KIND)" || KIND=successions scripts/sim
+	@test -n "$(SEED)$(KIND)" || $(MAKE) --no-print-directory crash-points careless-operator mutants
+
+crash-points:
+	@scripts/install-deps smoke
+	@scripts/build release sim_crash_points
+	@$(RELEASE)/bin/sim_crash_points --gtest_list_tests | awk '/^  /{print "--gtest_filter=*." $$1}' | \
+	  CRASHES=2 xargs -n 1 -P $(JOBS) $(RELEASE)/bin/sim_crash_points
 
 # Each set-up gets a process of its own. The last one takes longest, so it starts first.
 careless-operator:

@@ -25,12 +25,13 @@ pando_module(core/history DEPS base model acl io LIBS absl::strings TEST_DEPS co
 pando_module(ports/peer/protocol DEPS base model codec raft io)
 pando_module(storage/wal THREADS DEPS base model codec raft io TEST_DEPS sim)
 pando_module(core/admission DEPS base model codec acl machine session io LIBS absl::btree absl::flat_hash_set)
-pando_module(core/lifecycle DEPS base model io LIBS absl::btree absl::strings)
+pando_module(core/lifecycle PARTS legacy DEPS base model io LIBS absl::btree absl::strings)
 pando_module(core/replica PARTS members requests sessions watches
              DEPS base model codec acl admission raft machine session watch io lifecycle
              LIBS absl::flat_hash_map absl::flat_hash_set)
 find_package(leveldb REQUIRED)
-pando_module(storage/store THREADS DEPS base model codec raft io LIBS leveldb::leveldb absl::flat_hash_map absl::flat_hash_set
+pando_module(storage/store THREADS DEPS base model codec raft io lifecycle
+             LIBS leveldb::leveldb absl::flat_hash_map absl::flat_hash_set
              TEST_DEPS wal sim)
 # disk_env.cc subclasses LevelDB interfaces that are built without RTTI. UBSan's vptr check needs
 # RTTI, so it is off where these objects are created and where they are used.
@@ -76,7 +77,7 @@ if(PANDO_GRPC)
   pando_module(ports/grpc/api DEPS base model codec acl recipe io history frontend sasl tls net transport
                LIBS pando_protos gRPC::grpc++ OpenSSL::Crypto
                     absl::flat_hash_map ZLIB::ZLIB)
-  pando_module(ports/peer DEPS base model raft io protocol rpc tls net
+  pando_module(ports/peer DEPS base model codec raft io protocol rpc tls net
                LIBS pando_protos absl::btree absl::flat_hash_map)
   # The modules of the layer `server` share the namespace pando::server.
   pando_module(server/process DEPS base model frontend admin)

@@ -57,6 +57,26 @@ tests:
             exp_annotations:
               summary: "e: there is no leader"
               description: "Writes fail. Local reads work, but may be stale."
+  - name: PandoStoppedForRival
+    interval: 15s
+    input_series:
+      - series: 'pando_stopped_for_rival{ensemble="e",job="pando",instance="a"}'
+        values: '0x4 1x20'
+      - series: 'pando_stopped_for_rival{ensemble="e",job="pando",instance="b"}'
+        values: '0x24'
+    alert_rule_test:
+      - {eval_time: 1m, alertname: PandoStoppedForRival}
+      - eval_time: 2m
+        alertname: PandoStoppedForRival
+        exp_alerts:
+          - exp_labels:
+              ensemble: "e"
+              instance: "a"
+              job: "pando"
+              severity: "critical"
+            exp_annotations:
+              summary: "a of e has stopped serving, because it has met a rival ensemble"
+              description: "It keeps its data. `pando recover-quorum --lost` with the servers to give up decides; `pando doctor` shows both choices."
   - name: PandoNoSpace
     interval: 15s
     input_series:

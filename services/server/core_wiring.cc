@@ -17,6 +17,7 @@
 #include "process/service_manager.h"
 #include "process/version.h"
 #include "server/server.h"
+#include "store/lineage_file.h"
 #include "store/set_aside.h"
 
 namespace pando::server {
@@ -175,6 +176,9 @@ replica::Observer Server::Observe() {
                 "cannot record that another ensemble claims this server; do not start it as it is",
                 {{"error", static_cast<std::string>(marked.message())}});
     }
+  };
+  observer.on_lineage = [this](const model::Lineage& lineage) {
+    return store::StoreLineage(opened_.disk.get(), lineage);
   };
   observer.on_restart = [this](const model::RestartCause& cause) { restart_.Request(cause); };
   observer.on_exit = [](base::ExitStatus status, const std::string& why) {

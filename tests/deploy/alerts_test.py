@@ -100,6 +100,7 @@ class Raised(harness.TestCase):
                 cause()
                 self.wait_for_peace()
         self.log_rots()
+        self.lost_servers_return()
         self.disk_fills()
         self.tree_fills()
         self.certificate_ends()
@@ -249,6 +250,24 @@ class Raised(harness.TestCase):
         for server in followers:
             server.spawn()
         for server in followers:
+            server.wait_ready()
+
+    def lost_servers_return(self):
+        survivor, *lost = self.ensemble.servers.values()
+        survivor.stop()
+        lost[0].pando("create", "/only-on-the-lost-servers")
+        for server in lost:
+            server.stop()
+        survivor.spawn()
+        recover = ("recover-quorum", "--yes", "--lost=2,3")
+        harness.wait_until(lambda: survivor.pando(*recover, check=False).returncode == 0,
+                           "the recovery")
+        for server in lost:
+            server.spawn()
+        self.wait_for("PandoStoppedForRival")
+        harness.wait_until(lambda: self.ensemble.pando(*recover, check=False).returncode == 0,
+                           "the decision")
+        for server in lost:
             server.wait_ready()
 
     def disk_fills(self):

@@ -1,4 +1,4 @@
-// Fuzzes the files identity and CURRENT, as they are and with a valid checksum.
+// Fuzzes the files identity, CURRENT and lineage, as they are and with a valid checksum.
 #include <string>
 
 #include "absl/strings/str_cat.h"
@@ -6,6 +6,7 @@
 #include "base/status.h"
 #include "fuzz.h"
 #include "store/data_dir.h"
+#include "store/lineage_file.h"
 
 FUZZ(bytes) {
   using namespace pando;
@@ -14,5 +15,7 @@ FUZZ(bytes) {
   for (const std::string_view text : {bytes, std::string_view(sealed)}) {
     fuzz::ComesBack<store::Identity>(text, store::ParseIdentity, store::FormatIdentity);
     fuzz::ComesBack<store::Current>(text, store::ParseCurrent, store::FormatCurrent);
+    model::Lineage lineage;
+    static_cast<void>(store::ParseLineage(text, &lineage));
   }
 }

@@ -1,7 +1,7 @@
 # Tests that the simulator finds intentional bugs (docs/simulation.md). Modules that use
 # model/mutant.h are compiled again with these bugs. All other modules are the normal ones.
 # This takes minutes and tests the simulator rather than the product, so `make test` does not run it.
-if(PANDO_SANITIZE OR PANDO_FUZZ)
+if(PANDO_SANITIZE OR PANDO_FUZZ OR NOT PANDO_GRPC)
   return()  # one build is enough
 endif()
 
@@ -15,4 +15,4 @@ list(FILTER sources EXCLUDE REGEX "/testing/|_(test|bench)\\.cc$")
 
 add_executable(sim_mutants EXCLUDE_FROM_ALL main.cc ${sources})
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)
-target_link_libraries(sim_mutants PRIVATE pando_sim pando_warnings)
+target_link_libraries(sim_mutants PRIVATE pando_sim_commands pando_warnings)

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -15,9 +16,12 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "model/mutant.h"
 #include "sim/cluster.h"
+#include "sim/successions/random_run.h"
 
 namespace {
 
@@ -27,6 +31,7 @@ struct Hunt {
   Mutant mutant;
   const char* name;
   uint64_t seeds_max;
+  bool needs_successions = false;  // Its seeds are those of sim_successions.
 };
 
 constexpr Hunt kHunts[] = {
@@ -52,6 +57,10 @@ constexpr Hunt kHunts[] = {
     {Mutant::kLiveMemberReplaced, "live-member-replaced", 120},
     {Mutant::kLostDataFounds, "lost-data-founds", 60},
     {Mutant::kRepairEndsEarly, "repair-ends-early", 120},
+    {Mutant::kLaterWritesGivenUp, "later-writes-given-up", 100, true},
+    {Mutant::kRivalGoesOn, "rival-goes-on", 100, true},
+    {Mutant::kCopyReplacesOriginal, "copy-replaces-original", 40, true},
+    {Mutant::kUnfinishedCounts, "unfinished-counts", 100, true},
     {Mutant::kReadBeforeReplay, "read-before-replay", 20},
     {Mutant::kReadBeforeNoop, "read-before-noop", 300},
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},
@@ -79,8 +88,16 @@ struct Outcome {
 
 std::string FirstLine(const std::string& text) { return text.substr(0, text.find('\n')); }
 
+void RunSeed(const Hunt& hunt, uint64_t seed, const pando::sim::TraceLine& trace) {
+  if (hunt.needs_successions) {
+    pando::sim::RunSuccessions(seed, trace);
+  } else {
+    pando::sim::RunCluster(seed, trace);
+  }
+}
+
 // Runs a seed in a separate process, because failed checks abort it.
-Outcome Run(Mutant mutant, uint64_t seed) {
+Outcome Run(const Hunt& hunt, Mutant mutant, uint64_t seed) {
   int ends[2];
   if (pipe(ends) != 0) std::exit(2);
   std::fflush(stdout);
@@ -92,7 +109,7 @@ Outcome Run(Mutant mutant, uint64_t seed) {
     close(ends[1]);
     alarm(kSecondsMax);
     pando::model::active_mutant = mutant;
-    pando::sim::RunCluster(seed, nullptr);
+    RunSeed(hunt, seed, nullptr);
     std::_Exit(0);
   }
   close(ends[1]);
@@ -112,7 +129,7 @@ Outcome Run(Mutant mutant, uint64_t seed) {
 // Returns the seed that found the mutant, or 0.
 uint64_t Find(const Hunt& hunt) {
   for (uint64_t seed = 1; seed <= hunt.seeds_max; ++seed) {
-    const Outcome outcome = Run(hunt.mutant, seed);
+    const Outcome outcome = Run(hunt, hunt.mutant, seed);
     if (outcome.passed) continue;
     std::printf("%-24s seed %3llu of %3llu: %s\n", hunt.name, static_cast<unsigned long long>(seed),
                 static_cast<unsigned long long>(hunt.seeds_max), outcome.words.c_str());
@@ -134,7 +151,7 @@ const Hunt* HuntOf(std::string_view name) {
 
 int Trace(const Hunt& hunt, uint64_t seed) {
   pando::model::active_mutant = hunt.mutant;
-  pando::sim::RunCluster(seed, [](const std::string& line) {
+  RunSeed(hunt, seed, [](const std::string& line) {
     std::printf("%s\n", line.c_str());
     std::fflush(stdout);  // a violation aborts
   });
@@ -149,16 +166,19 @@ int main(int argc, char** argv) {
   }
   std::set<const Hunt*> hunts;
   for (int i = 1; i < argc; ++i) hunts.insert(HuntOf(argv[i]));
-  std::set<uint64_t> finders;
+  std::vector<std::pair<const Hunt*, uint64_t>> finders;
   int got_away = 0;
   for (const Hunt& hunt : kHunts) {
     if (argc > 1 && !hunts.contains(&hunt)) continue;
     const uint64_t seed = Find(hunt);
     got_away += seed == 0;
-    if (seed != 0) finders.insert(seed);
+    const auto is_same = [&](const auto& one) {
+      return one.first->needs_successions == hunt.needs_successions && one.second == seed;
+    };
+    if (seed != 0 && std::ranges::none_of(finders, is_same)) finders.emplace_back(&hunt, seed);
   }
-  for (const uint64_t seed : finders) {
-    const Outcome outcome = Run(Mutant::kNone, seed);
+  for (const auto& [hunt, seed] : finders) {
+    const Outcome outcome = Run(*hunt, Mutant::kNone, seed);
     if (outcome.passed) continue;
     std::printf("seed %llu fails without a mutant: %s\n", static_cast<unsigned long long>(seed),
                 outcome.words.c_str());

@@ -49,6 +49,7 @@ struct Network::Server {
   uint64_t incarnation = 0;
   Endpoint endpoint;
   io::PeerHello hello;
+  std::vector<io::PeerAddress> peers;
   // The peers it wants channels to, by their hosts.
   std::map<model::ServerId, io::PeerAddress> wanted;
 };
@@ -103,7 +104,14 @@ class Network::SimPeers : public io::Peers {
   }
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override {
     if (Server* self = network_->Find(id_, incarnation_)) {
-      network_->Refuse(*self, channel, refusal, std::move(detail));
+      network_->Refuse(*self, channel, {{}, refusal, std::move(detail)});
+    }
+  }
+  void RefuseEnsemble(io::ChannelId channel, std::string detail,
+                      std::shared_ptr<const model::EnsembleSummary> ensemble) override {
+    if (Server* self = network_->Find(id_, incarnation_)) {
+      network_->Refuse(*self, channel,
+                       {{}, io::Refusal::kWrongCluster, std::move(detail), std::move(ensemble)});
     }
   }
   std::shared_ptr<io::ScanSink> SendSnapshot(model::ServerId to) override {
@@ -252,7 +260,11 @@ void Network::Leave(model::ServerId id, bool silent) {
 // --- Channels -----------------------------------------------------------------------------------
 
 void Network::SetPeers(Server& server, io::PeerHello hello, std::vector<io::PeerAddress> peers) {
+  // The summary of the ensemble changes often, and a change of it alone connects to nobody.
+  server.hello.ensemble = hello.ensemble;
+  if (server.hello == hello && server.peers == peers) return;
   server.hello = std::move(hello);
+  server.peers = peers;
   std::map<model::ServerId, io::PeerAddress> wanted;
   for (const io::PeerAddress& peer : peers) {
     const model::ServerId id = HostOf(peer);
@@ -396,7 +408,7 @@ void Network::Arrive(const std::shared_ptr<Channel>& channel, io::Event event) {
   if (Server* to = Find(channel->to, channel->to_incarnation)) to->endpoint.post(std::move(event));
 }
 
-void Network::Refuse(Server& server, io::ChannelId id, io::Refusal refusal, std::string detail) {
+void Network::Refuse(Server& server, io::ChannelId id, io::PeerRefused answer) {
   for (const auto& [pair, channel] : channels_) {
     if (channel->id != id || channel->to_incarnation != server.incarnation) continue;
     ++totals_.refusals;
@@ -405,8 +417,8 @@ void Network::Refuse(Server& server, io::ChannelId id, io::Refusal refusal, std:
     channels_.erase(pair);
     server.endpoint.post(io::PeerClosed{id});
     if (!Blocked(refused->to, refused->from)) {
-      PostEvent(refused->from, refused->from_incarnation, Delay(),
-                io::PeerRefused{refused->peer, refusal, std::move(detail)});
+      answer.peer = refused->peer;
+      PostEvent(refused->from, refused->from_incarnation, Delay(), std::move(answer));
     }
     PlanConnect(refused->from, refused->to, kRefusedBackoff);
     return;

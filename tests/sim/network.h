@@ -140,7 +140,7 @@ class Network {
   void Post(const std::shared_ptr<Channel>& channel, std::vector<io::PeerMessage> messages,
             base::Duration delay, bool in_order);
   void Arrive(const std::shared_ptr<Channel>& channel, io::Event event);
-  void Refuse(Server& server, io::ChannelId channel, io::Refusal refusal, std::string detail);
+  void Refuse(Server& server, io::ChannelId channel, io::PeerRefused answer);
   // Closes the channel, if it is open. Its receiver is notified after a delay, and its sender
   // reconnects.
   void BreakChannel(const std::shared_ptr<Channel>& channel);

@@ -125,11 +125,10 @@ inline Seeds Kept(const char* file) {
 template <class Totals>
 int Main(Run<Totals> run, int argc, char** argv) {
   if (argc == 3 && std::strcmp(argv[1], "--trace") == 0) {
-    const Totals totals =
-        run(std::strtoull(argv[2], nullptr, 10), [](const std::string& line) {
-          std::printf("%s\n", line.c_str());
-          std::fflush(stdout);  // a violation aborts
-        });
+    const Totals totals = run(std::strtoull(argv[2], nullptr, 10), [](const std::string& line) {
+      std::printf("%s\n", line.c_str());
+      std::fflush(stdout);  // a violation aborts
+    });
     std::printf("%s\n", totals.Line().c_str());
     return 0;
   }
@@ -138,8 +137,7 @@ int Main(Run<Totals> run, int argc, char** argv) {
     return seeds.empty() ? 2 : RunSeeds(run, seeds, 1);
   }
   if (argc < 3 || argc > 4) {
-    std::fprintf(stderr,
-                 "usage: %s FIRST COUNT [JOBS] | --kept FILE | --trace SEED\n", argv[0]);
+    std::fprintf(stderr, "usage: %s FIRST COUNT [JOBS] | --kept FILE | --trace SEED\n", argv[0]);
     return 2;
   }
   Seeds seeds(std::strtoull(argv[2], nullptr, 10));

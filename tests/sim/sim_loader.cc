@@ -55,14 +55,10 @@ SimData RestoreData(const StoredState& backup, const model::Succession& successi
                     base::WallTime now) {
   const std::unique_ptr<machine::Machine> machine = LoadTree(backup);
   const bool is_offline = succession.members.members.empty();
-  uint64_t origin = succession.origin;
-  if (origin == 0) {
-    origin = is_offline ? model::OriginOf(machine->cluster(), backup.digest)
-                        : model::OriginOfSuccessor(machine->cluster(), machine->origin());
-  }
-  SimData data{
-      .stored = {.records = backup.records,
-                 .term = is_offline ? backup.term : succession.BaseTerm(backup.term, now)}};
+  const uint64_t origin = is_offline ? model::OriginOf(machine->cluster(), backup.digest)
+                                     : succession.Id(machine->cluster()).value();
+  SimData data{.stored = {.records = backup.records,
+                          .term = is_offline ? backup.term : succession.BaseTerm(backup.term)}};
   StoredState& stored = data.stored;
   const model::Revision base = succession.Base(backup.revision, now);
   StoreApplied(machine->ResetForNewEnsemble(
@@ -70,9 +66,12 @@ SimData RestoreData(const StoredState& backup, const model::Succession& successi
                    /*keep_sessions=*/false),
                *machine, &stored);
   stored.revision = base + model::kRestoreRevisionGap;
-  if (!is_offline)
+  if (!is_offline) {
     StoreApplied(machine->ApplyMembership(stored.revision + 1, succession.members), *machine,
                  &stored);
+    const model::Command founding{.body = model::Bootstrap{.cluster = model::ClusterId(origin)}};
+    StoreApplied(machine->Apply(stored.revision + 1, founding), *machine, &stored);
+  }
   stored.changes_after = stored.revision;
   stored.wal_reset = {stored.revision, stored.term};
   stored.snapshot = std::make_shared<const StoredState>(stored);

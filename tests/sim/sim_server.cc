@@ -12,6 +12,7 @@
 #include "model/upgrade_hold.h"
 #include "model/zookeeper.h"
 #include "replica/machine_builder.h"
+#include "store/lineage_file.h"
 
 namespace pando::sim {
 namespace {
@@ -128,12 +129,14 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
       .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(
-        id == options_.id ? options.self : model::Member{.id = id, .peer_address = AddressOfHost(id)});
+        id == options_.id ? options.self
+                          : model::Member{.id = id, .peer_address = AddressOfHost(id)});
   }
   for (const auto& [id, address] : options_.mistyped) {
     options.initial_membership.Find(id)->peer_address = address;
   }
-  for (const model::ServerId id : options_.join) options.join_addresses.push_back(AddressOfHost(id));
+  for (const model::ServerId id : options_.join)
+    options.join_addresses.push_back(AddressOfHost(id));
   options.needs_bootstrap = options_.needs_bootstrap;
   options.cluster = options_.cluster;
   options.self_repair = RepairsItself();
@@ -165,6 +168,9 @@ replica::Observer SimServer::Observer(store::DataDir* dir) {
   observer.on_claimed = [dir](model::ClusterId cluster) {
     dir->RecordClaim(cluster).IgnoreError();
   };
+  observer.on_lineage = [this](const model::Lineage& lineage) {
+    return store::StoreLineage(disk_.get(), lineage);
+  };
   observer.on_peer_positions = [this](const auto& positions) { data().peer_positions = positions; };
   observer.clock = [this] {
     if (job_delay_.second > options_.raft.heartbeat) turn_clock_ = turn_clock_ + job_delay_.second;
@@ -187,7 +193,7 @@ SimLoader::Options SimServer::LoaderOptions() {
   // As in server/data_dir/start.cc: an old copy of the data dir does not repeat a start count.
   wal.start_count_min = static_cast<uint64_t>(schedule_->now().since_start.count() / 1'000'000);
   wal.tail_bytes_max = options_.raft.tail_bytes_max;
-  // A successor's revision and term follow the clock only from 2026 on.
+  // A successor's first revision follows the clock only from 2026 on.
   const base::WallTime in_2027{Wall().ms + 100'000'000'000};
   return {disk_.get(), &data_, &rng_, options_.id, storage_, wal, in_2027, &upload_};
 }
@@ -254,6 +260,8 @@ void SimServer::Start() {
   recovered.peer_positions = data().peer_positions;
   recovered.set_aside = started->set_aside;
   recovered.cluster = cluster_;
+  recovered.lineage = store::ReadLineage(disk_.get()).value();
+  recovered.unfinished = started->unfinished;
   recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,

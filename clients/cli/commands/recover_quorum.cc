@@ -52,9 +52,8 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
   if (!arguments.yes) PANDO_RETURN_IF_ERROR(ConfirmRecovery(globals, *declared_lost, *plan));
 
   const Connection connection = globals.ConnectWithoutRoot();
-  const v1::StatusResponse& survivor =
-      plan->has_leader ? v1::StatusResponse::default_instance()
-                       : plan->servers.at(plan->survivor).status;
+  const v1::StatusResponse& survivor = plan->has_leader ? v1::StatusResponse::default_instance()
+                                                        : plan->servers.at(plan->survivor).status;
   const absl::StatusOr<uint64_t> cluster =
       RunSuccession(connection, SuccessionSteps(*plan, connection.options().timeout),
                     static_cast<uint64_t>(RowOf(survivor, plan->survivor).disk_bytes()));

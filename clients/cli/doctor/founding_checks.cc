@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -13,6 +15,7 @@
 #include "cli/doctor/checks.h"
 #include "cli/doctor/wording.h"
 #include "cli/ensemble/comparison.h"
+#include "cli/ensemble/recovery_plan.h"
 #include "model/lineage.h"
 
 namespace pando::cli::doctor {
@@ -107,18 +110,10 @@ std::string AdviceOnFollowing(const Examination& examination, const v1::ServerSt
 }
 
 std::string AdviceOnSplit(const Survey& survey) {
-  for (const Survey::Answer& newer : survey.answers) {
-    for (const Survey::Answer& older : survey.answers) {
-      const model::ClusterId replaced(older.cluster());
-      if (!replaced || older.cluster() == newer.cluster() ||
-          !model::IsOrReplaces(model::ClusterId(newer.cluster()), replaced)) {
-        continue;
-      }
-      return absl::StrCat("Cluster ", ClusterIdText(newer.cluster()), " was restored from cluster ",
-                          ClusterIdText(older.cluster()),
-                          ". Stop the servers of the older one, move their data directories away, "
-                          "and start them empty.");
-    }
+  if (const std::string commands = CommandsThatDecide(survey); !commands.empty()) {
+    return absl::StrCat(commands,
+                        " The servers in --lost set their data aside. If they run on copies from "
+                        "a rehearsal, stop them instead.");
   }
   return "If they are meant to be separate, correct --endpoints. Otherwise choose the ensemble "
          "that stays, and save the others with `pando snapshot save`. Stop their servers, move "
@@ -127,18 +122,59 @@ std::string AdviceOnSplit(const Survey& survey) {
          "--initial-cluster.";
 }
 
+// Returns nullopt if the servers belong to one ensemble, and none has stopped for another.
+std::optional<Finding> JudgeEnsembles(const Survey& survey) {
+  std::set<uint64_t> serving;
+  std::set<int64_t> stopped;
+  uint64_t rival = 0;
+  for (const Survey::Answer& answer : survey.answers) {
+    const v1::ServerState& server = answer.status.server();
+    if (server.not_serving().empty()) serving.insert(answer.cluster());
+    if (server.rival_cluster_id() == 0) continue;
+    stopped.insert(answer.id());
+    rival = server.rival_cluster_id();
+  }
+  if (const absl::Status settled = CheckNoUnfinishedSuccessor(survey); !settled.ok()) {
+    return Finding{
+        Severity::kWarning,
+        "unfinished-restore",
+        {},
+        std::string(settled.message()),
+        "Wait for that, or restart the server. If the command has failed, run it again."};
+  }
+  if (const absl::Status one = CheckOneEnsemble(survey); !one.ok()) {
+    std::string problem(one.message());
+    if (serving.size() > 1 || ServersByCluster(survey).size() == 1)
+      problem += ". Clients see different trees, and can hold the same lock";
+    if (!stopped.empty())
+      absl::StrAppend(&problem, ". A rival has stopped ", ServersText(stopped),
+                      " with all data kept");
+    return Finding{Severity::kCritical,
+                   "separate-ensembles",
+                   {},  // The finding is about all servers.
+                   problem,
+                   AdviceOnSplit(survey)};
+  }
+  if (stopped.empty()) return std::nullopt;
+  return Finding{
+      Severity::kCritical,
+      "stopped-for-rival",
+      {stopped.begin(), stopped.end()},
+      absl::StrCat("it has stopped serving and keeps its data, because it has met cluster ",
+                   ClusterIdText(rival), " of the same line, of which no server answers"),
+      absl::StrCat("To keep that cluster, add its servers to --endpoints, and run `pando "
+                   "recover-quorum --lost ",
+                   absl::StrJoin(stopped, ","),
+                   "`. If it is gone for good, run `pando recover-quorum`, which says what else "
+                   "it needs.")};
+}
+
 }  // namespace
 
 Findings FindStrayServers(const Examination& examination) {
   Findings findings;
-  if (const absl::Status one = CheckOneEnsemble(examination.survey); !one.ok()) {
-    findings.push_back(
-        {Severity::kCritical,
-         "separate-ensembles",
-         {},
-         absl::StrCat(one.message(), ". Clients see different trees, and can hold the same lock"),
-         AdviceOnSplit(examination.survey)});
-  }
+  if (std::optional<Finding> split = JudgeEnsembles(examination.survey))
+    findings.push_back(*std::move(split));
   const StatesById servers = ServersWithoutEnsemble(examination);
   if (examination.members.empty()) {
     findings.push_back(JudgeUnformed(servers));

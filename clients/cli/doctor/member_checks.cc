@@ -223,7 +223,13 @@ Findings CheckMembers(const Examination& examination) {
              "backup (docs/backups.md)."}};
   }
   Findings findings = FindStrayServers(examination);
-  if (examination.members.empty()) return findings;
+  // The advice below would be wrong for a server that waits for an operator's command.
+  const bool waits_for_command =
+      std::ranges::any_of(examination.survey.answers, [](const auto& one) {
+        const v1::ServerState& server = one.status.server();
+        return server.has_unfinished_successor() || server.rival_cluster_id() != 0;
+      });
+  if (examination.members.empty() || waits_for_command) return findings;
   if (const auto finding = JudgeMajority(examination)) findings.push_back(*finding);
   for (const MemberState& member : examination.members) {
     if (const auto finding = JudgeMember(member, examination.leader != 0)) {

@@ -100,9 +100,7 @@ absl::Status CheckOneEnsemble(const Survey& survey) {
 }
 
 bool AreRelated(uint64_t a, uint64_t b) {
-  return a == 0 || b == 0 || a == b ||
-         model::IsRestoredFrom(model::ClusterId(a), model::ClusterId(b)) ||
-         model::IsRestoredFrom(model::ClusterId(b), model::ClusterId(a));
+  return a == 0 || b == 0 || model::AreRelated(model::ClusterId(a), model::ClusterId(b));
 }
 
 std::map<uint64_t, std::set<int64_t>> ServersByCluster(const Survey& survey) {

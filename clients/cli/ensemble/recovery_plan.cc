@@ -183,11 +183,11 @@ std::string CommandsThatDecide(const Survey& survey) {
     const bool serves = std::ranges::any_of(survey.answers, [kept = kept](const auto& answer) {
       return answer.cluster() == kept && answer.status.server().not_serving().empty();
     });
-    choices.insert(serves ? choices.begin() : choices.end(),
-                   absl::StrCat("To keep cluster ", ClusterIdText(kept),
-                                serves ? ", which serves" : ", which does not serve",
-                                ", run `pando recover-quorum --lost ", absl::StrJoin(others, ","),
-                                "`."));
+    choices.insert(
+        serves ? choices.begin() : choices.end(),
+        absl::StrCat("To keep cluster ", ClusterIdText(kept),
+                     serves ? ", which serves" : ", which does not serve",
+                     ", run `pando recover-quorum --lost ", absl::StrJoin(others, ","), "`."));
   }
   return absl::StrJoin(choices, " ");
 }
@@ -200,14 +200,12 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
   }
   std::string text = absl::StrCat(
       "Cluster ", ClusterIdText(plan.cluster),
-      plan.stopped_for == 0
-          ? " has lost its majority"
-          : absl::StrCat(" has stopped serving, because it has met cluster ",
-                         ClusterIdText(plan.stopped_for)),
+      plan.stopped_for == 0 ? " has lost its majority"
+                            : absl::StrCat(" has stopped serving, because it has met cluster ",
+                                           ClusterIdText(plan.stopped_for)),
       ". Server ", plan.survivor, " has the newest log, up to revision ", plan.last_revision,
       ",\nand would go on as the only voter of a restored ensemble with a new cluster id.\n\n",
-      RivalsText(plan),
-      "- Writes that server ", plan.survivor,
+      RivalsText(plan), "- Writes that server ", plan.survivor,
       " has not received are lost, even if they were acknowledged.\n",
       "- All sessions end, with their ephemeral nodes and locks. A client that reaches no server\n"
       "  relies on its locks until its session timeout has passed.\n");

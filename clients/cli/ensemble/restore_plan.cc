@@ -151,8 +151,9 @@ void ChooseReplacedLast(const std::set<int64_t>& voters, const std::set<int64_t>
     return std::pair(one->status.server().last_log_term(),
                      one->status.server().last_log_revision());
   });
-  auto remaining = static_cast<size_t>(std::ranges::count_if(
-      plan->silent, [&](int64_t id) { return voters.contains(id) && !declared_lost.contains(id); }));
+  auto remaining = static_cast<size_t>(std::ranges::count_if(plan->silent, [&](int64_t id) {
+    return voters.contains(id) && !declared_lost.contains(id);
+  }));
   for (const Survey::Answer* holder : holders) {
     const bool votes = voters.contains(holder->id());
     if (votes && 2 * (remaining + 1) > voters.size()) continue;

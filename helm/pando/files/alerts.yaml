@@ -27,6 +27,13 @@ groups:
         annotations:
           summary: "{{ $labels.ensemble }}: there is no leader"
           description: Writes fail. Local reads work, but may be stale.
+      - alert: PandoStoppedForRival
+        expr: pando_stopped_for_rival == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.ensemble }} has stopped serving, because it has met a rival ensemble"
+          description: It keeps its data. `pando recover-quorum --lost` with the servers to give up decides; `pando doctor` shows both choices.
       - alert: PandoNoSpace
         expr: pando_disk_no_space == 1
         for: 15s

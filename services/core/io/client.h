@@ -17,6 +17,7 @@
 #include "model/ids.h"
 #include "model/query.h"
 #include "model/reply.h"
+#include "model/succession.h"
 #include "model/watch.h"
 
 namespace pando::io {
@@ -62,14 +63,24 @@ struct Administer {
 
 // Founds the ensemble, unless it exists (replica/members/bootstrap.h). Returns the Membership.
 struct Bootstrap {};
-// Makes this server go on without the other voters (replica/members/successions.h). Has no result.
-struct RecoverQuorum {};
-// These two have no result either. Their fields are those of the requests in cluster.proto.
+// These four are for replica/members/successions.h, and have no result. Their fields are those of
+// the requests in cluster.proto.
+struct RecoverQuorum {
+  model::StorageId storage = {};
+  model::Revision above = {};
+  uint64_t finish_within_ms = 0;
+};
 struct Restore {
   model::StorageId storage;
   uint64_t upload = 0;
   std::vector<model::Member> additional_members = {};
   model::Revision above = {};
+  uint64_t finish_within_ms = 0;
+};
+struct FinishSuccessor {
+  model::ClusterId successor = {};
+  model::LogPosition last_log = {};
+  std::vector<model::StorageId> replaced = {};
 };
 struct FollowSuccessor {
   model::StorageId storage;
@@ -106,7 +117,7 @@ struct Request {
   bool by_administrator = false;
   std::variant<model::Command, model::Query, KeepAlive, LargeWalk, TakeBackup, GetStatus,
                GetMembers, GetDigest, Administer, InspectWatches, InspectActivity, ReadHistory,
-               Bootstrap, RecoverQuorum, Restore, FollowSuccessor>
+               Bootstrap, RecoverQuorum, Restore, FinishSuccessor, FollowSuccessor>
       body;
 };
 

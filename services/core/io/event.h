@@ -123,6 +123,8 @@ struct PeerRefused {
   model::ServerId peer;
   Refusal refusal = Refusal::kWrongCluster;
   std::string detail;
+  // This is what the peer has given to Peers::RefuseEnsemble, or null.
+  std::shared_ptr<const model::EnsembleSummary> ensemble = nullptr;
 };
 // Peers::SendSnapshot has ended. `good`: the peer has synced the snapshot.
 struct SnapshotSent {

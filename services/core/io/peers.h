@@ -27,6 +27,7 @@
 #include "model/ids.h"
 #include "model/membership.h"
 #include "model/reply.h"
+#include "model/succession.h"
 #include "raft/message.h"
 
 namespace pando::io {
@@ -176,6 +177,8 @@ struct PeerHello {
   bool wants_vote = false;  // if it joins, it is to become a voter once it has caught up
   bool joins = false;       // the caller asks to become a member, as described by `self`
   model::Member self;
+  // This is null if the caller belongs to no ensemble, or is of a release before 0.6.0.
+  std::shared_ptr<const model::EnsembleSummary> ensemble = nullptr;
   friend bool operator==(const PeerHello&, const PeerHello&) = default;
 };
 
@@ -211,6 +214,9 @@ class Peers {
   virtual bool IsCongested(model::ServerId to) = 0;
   // Closes an incoming channel and sends the reason to the caller.
   virtual void Refuse(ChannelId channel, Refusal refusal, std::string detail) = 0;
+  // Does the same with kWrongCluster, and tells the caller of `ensemble`, which may be null.
+  virtual void RefuseEnsemble(ChannelId channel, std::string detail,
+                              std::shared_ptr<const model::EnsembleSummary> ensemble) = 0;
   // Returns the sink for a scan of the whole state, which is installed on `to`. It has a connection
   // of its own. SnapshotSent reports the end, successful or not.
   virtual std::shared_ptr<ScanSink> SendSnapshot(model::ServerId to) = 0;

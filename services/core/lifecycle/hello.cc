@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/host_name.h"
 #include "lifecycle/formation.h"
+#include "lifecycle/legacy/released_successor.h"
 #include "model/lineage.h"
 
 namespace pando::lifecycle {
@@ -15,39 +16,18 @@ Verdict Refused(io::Refusal refusal, const Parts&... parts) {
   return {Kind::kRefused, refusal, absl::StrCat(parts...)};
 }
 
-bool HasMembersAddress(const Standing& self, const io::PeerHello& hello) {
+bool HasMembersAddress(const ServerView& self, const io::PeerHello& hello) {
   const model::Member* member = self.members.Find(hello.id);
   return member != nullptr && base::SameAddress(member->peer_address, hello.self.peer_address);
 }
 
 // A server that was restored from a backup has another history, and no cluster id until it is part
 // of an ensemble.
-bool MayHaveOurLog(const Standing& self, const io::PeerHello& hello) {
+bool MayHaveOurLog(const ServerView& self, const io::PeerHello& hello) {
   return hello.cluster || hello.origin == 0 || hello.origin == self.origin.of_restore();
 }
 
-// Successors are ordered by their terms (model::Succession::BaseTerm). Each is later than the first
-// ensemble of its line, unless an offline restore has begun that line again.
-bool IsOfLaterEnsemble(const Standing& self, const io::PeerHello& hello) {
-  if (model::IsSuccessor(self.origin.of_restore())) return hello.term > self.last_term;
-  return !hello.last || hello.last > self.last;
-}
-
-// The origin shows that an operator has ordered a successor, but perhaps on a copy of a data
-// directory, to rehearse. So the caller must also have taken the place of a member.
-Verdict JudgeSuccessor(const Standing& self, const Caller& caller) {
-  const io::PeerHello& hello = caller.hello;
-  const bool member_runs = caller.connected != nullptr && !caller.connected_is_silent &&
-                           self.IsMember(*caller.connected);
-  const bool is_proven =
-      HasMembersAddress(self, hello) && !member_runs && IsOfLaterEnsemble(self, hello);
-  return {.kind = is_proven ? Kind::kSuccessor : Kind::kRefused,
-          .detail = absl::StrCat("server ", hello.id.value(), " belongs to an ensemble that ",
-                                 is_proven ? "has" : "has not", " taken the place of cluster ",
-                                 model::ClusterIdText(self.cluster))};
-}
-
-Verdict JudgeEnsemble(const Standing& self, const Guesses& guesses, const Caller& caller) {
+Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Caller& caller) {
   const io::PeerHello& hello = caller.hello;
   if (self.cluster && hello.cluster == self.cluster) {
     if (!IsFoundedAgain(self, hello.origin, self.IsMember(hello))) return {};
@@ -55,9 +35,10 @@ Verdict JudgeEnsemble(const Standing& self, const Guesses& guesses, const Caller
             .detail = absl::StrCat("servers ", hello.id.value(), " and ", self.flags.id.value(),
                                    " belong to two ensembles that were founded with the same id")};
   }
-  if (self.cluster && (hello.cluster || hello.origin != self.origin.number) &&
-      model::IsSuccessorInLine(hello.origin, self.cluster, self.origin.of_restore())) {
-    return JudgeSuccessor(self, caller);
+  if (self.cluster && hello.origin != self.origin.number && IsNamelessSuccessor(hello)) {
+    return Refused(io::Refusal::kWrongCluster, "server ", hello.id.value(),
+                   " has been restored as another ensemble than cluster ",
+                   model::ClusterIdText(self.cluster));
   }
   if (hello.cluster && (self.cluster || !guesses.Accepts(self, hello))) {
     const model::ClusterId known = self.cluster ? self.cluster : self.flags.cluster;
@@ -81,7 +62,7 @@ Verdict JudgeEnsemble(const Standing& self, const Guesses& guesses, const Caller
 
 // Only a leader refuses a server because of the membership, since a follower's may be outdated. But
 // no server lets another one replace a connected member, whose messages would then be ignored.
-Verdict JudgeHello(const Standing& self, const Guesses& guesses, const Caller& caller) {
+Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller) {
   if (Verdict verdict = JudgeEnsemble(self, guesses, caller); verdict.kind != Kind::kAccepted) {
     return verdict;
   }
@@ -124,16 +105,16 @@ Verdict JudgeHello(const Standing& self, const Guesses& guesses, const Caller& c
 
 // Different origins alone are no proof, because a client can import another ctime for the root. But
 // two foundings also have no data directory in common, and both need the id in the configuration.
-bool IsFoundedAgain(const Standing& self, uint64_t origin, bool shares_member) {
+bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member) {
   return self.flags.cluster && !shares_member && origin != 0 && self.origin.number != 0 &&
          origin != self.origin.number;
 }
 
-bool AsksToJoin(const Standing& self, const Caller& caller) {
+bool AsksToJoin(const ServerView& self, const Caller& caller) {
   return caller.hello.joins || (caller.is_invited && MayHaveOurLog(self, caller.hello));
 }
 
-std::string WhyNoReplacement(const Standing& self, const Caller& caller) {
+std::string WhyNoReplacement(const ServerView& self, const Caller& caller) {
   if (!caller.hello.repairs || !self.flags.self_repair) return "--self-repair is not on";
   if (!caller.no_repair_until.empty()) return "it cannot repair itself " + caller.no_repair_until;
   if (!MayHaveOurLog(self, caller.hello)) return "the caller was restored from a backup";

@@ -6,8 +6,8 @@
 #include <string>
 
 #include "io/peers.h"
-#include "lifecycle/guesses.h"
-#include "lifecycle/standing.h"
+#include "lifecycle/legacy/guesses.h"
+#include "lifecycle/server_view.h"
 
 namespace pando::lifecycle {
 
@@ -31,22 +31,21 @@ struct Verdict {
     // The other kinds are about the caller's ensemble, so nothing that it sends can change them.
     kOtherEnsemble,
     kFoundedAgain,  // The other ensemble has the same cluster id.
-    kSuccessor,     // The other ensemble has taken the place of this server's.
   };
   Kind kind = Kind::kAccepted;
   io::Refusal refusal = io::Refusal::kWrongCluster;
   std::string detail = {};
 };
 
-Verdict JudgeHello(const Standing& self, const Guesses& guesses, const Caller& caller);
+Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller);
 
 // Returns true if a state with this server's cluster id and with `origin` belongs to another
 // ensemble. `shares_member` is true if one data directory is a member of both.
-bool IsFoundedAgain(const Standing& self, uint64_t origin, bool shares_member);
+bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member);
 // Returns true if the caller asks to become a member, or was invited and can become one.
-bool AsksToJoin(const Standing& self, const Caller& caller);
+bool AsksToJoin(const ServerView& self, const Caller& caller);
 // Returns why the caller cannot replace the member with its id, or "" if it may.
-std::string WhyNoReplacement(const Standing& self, const Caller& caller);
+std::string WhyNoReplacement(const ServerView& self, const Caller& caller);
 
 }  // namespace pando::lifecycle
 

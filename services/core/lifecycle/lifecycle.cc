@@ -27,7 +27,7 @@ Phase NextPhase(Phase phase, Event event) {
   // a formation that the others have since lost too.
   // clang-format off
   constexpr Phase kNext[][4] = {
-      //                kDataLost   kFormed     kEnsembleFound  kSeated
+      //                kDataLost   kFormed     kEnsembleFound  kAdmitted
       /* kEmpty     */ {kDisowned,  kJoining,   kJoining,       kMember},
       /* kRestored  */ {kDisowned,  kJoining,   kJoining,       kMember},
       /* kDisowned  */ {kDisowned,  kJoining,   kRepairing,     kMember},
@@ -117,7 +117,7 @@ bool Lifecycle::was_bootstrapped() const {
   return founder() != nullptr && founder()->was_bootstrapped;
 }
 
-std::string Lifecycle::DescribeWait(const Standing& self, const Guesses& guesses,
+std::string Lifecycle::DescribeWait(const ServerView& self, const Guesses& guesses,
                                     base::Instant now) const {
   if (has_lost_data()) {
     return "this server has lost its data, and waits to get it back from a leader: that takes a "

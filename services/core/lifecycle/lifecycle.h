@@ -15,8 +15,8 @@
 
 #include "base/time.h"
 #include "lifecycle/formation.h"
-#include "lifecycle/guesses.h"
-#include "lifecycle/standing.h"
+#include "lifecycle/legacy/guesses.h"
+#include "lifecycle/server_view.h"
 #include "model/formation.h"
 #include "model/phase.h"
 
@@ -26,7 +26,7 @@ enum class Event : uint8_t {
   kDataLost,       // Another server knows this one with another data directory.
   kFormed,         // All founders have recorded each other.
   kEnsembleFound,  // The ensemble exists already.
-  kSeated,         // The applied membership has this data directory in its final role.
+  kAdmitted,       // The applied membership has this data directory in its final role.
 };
 model::Phase NextPhase(model::Phase phase, Event event);
 
@@ -69,7 +69,7 @@ class Lifecycle {
   bool was_bootstrapped() const;
 
   // Returns what a server without a leader waits for, or "" if its phase is not the reason.
-  std::string DescribeWait(const Standing& self, const Guesses& guesses, base::Instant now) const;
+  std::string DescribeWait(const ServerView& self, const Guesses& guesses, base::Instant now) const;
 
  private:
   struct Founder {

@@ -6,7 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "lifecycle/hello.h"
-#include "model/lineage.h"
 
 namespace pando::lifecycle {
 namespace {
@@ -36,25 +35,6 @@ class LifecycleTest : public testing::Test {
   static Lifecycle Start(uint64_t founders, const StoredFacts& stored) {
     return {FlagsOf(founders), stored, !stored.members.members.empty()};
   }
-  // This is server 2 with a new data directory, in an ensemble with `origin`.
-  static io::PeerHello RestoredHello(uint64_t origin) {
-    return {.id = model::ServerId(2),
-            .storage = model::StorageId(7),
-            .cluster = model::NewClusterId(origin, 99),
-            .origin = origin,
-            .last = model::Revision(2'000),
-            .self = Servers(2).members[1]};
-  }
-  static Kind Judge(const Caller& caller) {
-    const Flags flags = FlagsOf(3);
-    const model::Membership members = Servers(3);
-    return JudgeHello({.flags = flags,
-                       .members = members,
-                       .cluster = kCluster,
-                       .last = model::Revision(1'000)},
-                      Guesses({}, {}), caller)
-        .kind;
-  }
 };
 
 TEST_F(LifecycleTest, TheFirstPhaseFollowsFromTheFlagsAndTheData) {
@@ -75,7 +55,7 @@ TEST_F(LifecycleTest, AServerThatHasLostTheDataOfAnEnsembleNeverFormsOne) {
   life.PermitForming(base::kNever);
   EXPECT_FALSE(life.MayForm({}));
   EXPECT_TRUE(life.has_lost_data());
-  life.On(Event::kSeated);
+  life.On(Event::kAdmitted);
   life.On(Event::kDataLost);
   EXPECT_EQ(life.phase(), Phase::kMember);
 }
@@ -91,47 +71,20 @@ TEST_F(LifecycleTest, OneOfSeveralRestoredServersGoesOnAloneOnlyOnACommand) {
   EXPECT_FALSE(alone.MayForm(end));
 }
 
-TEST_F(LifecycleTest, EverySuccessorInTheLineIsRecognisedButNoOfflineRestore) {
-  io::PeerHello next = RestoredHello(model::OriginOfSuccessor(kCluster, 0));
-  EXPECT_EQ(Judge({next}), Kind::kSuccessor);
-  EXPECT_EQ(Judge({RestoredHello(model::OriginOfSuccessor(next.cluster, next.origin))}),
-            Kind::kSuccessor);
-  next.cluster = {};
-  EXPECT_EQ(Judge({next}), Kind::kSuccessor);
-  EXPECT_EQ(Judge({RestoredHello(model::OriginOf(kCluster, 4711))}), Kind::kOtherEnsemble);
-}
-
-TEST_F(LifecycleTest, OfTwoSuccessorsTheLaterOnePrevailsWhateverItsId) {
+TEST_F(LifecycleTest, ASuccessorOfTheLastReleaseIsRefusedBeforeItHasAnId) {
   const Flags flags = FlagsOf(3);
   const model::Membership members = Servers(3);
-  const uint64_t first = model::OriginOfSuccessor(kCluster, 0);
-  const uint64_t second = model::OriginOfSuccessor(model::NewClusterId(first, 5), first);
-  for (const uint64_t own : {first, second}) {
-    const Standing self{.flags = flags,
-                        .members = members,
-                        .cluster = model::NewClusterId(own, 5),
-                        .origin = {own, /*is_restored=*/true},
-                        .last_term = model::Term(5'000)};
-    for (io::PeerHello other : {RestoredHello(first), RestoredHello(second)}) {
-      other.term = model::Term(4'000);
-      EXPECT_EQ(JudgeHello(self, Guesses({}, {}), {other}).kind, Kind::kRefused);
-      other.term = model::Term(6'000);
-      EXPECT_EQ(JudgeHello(self, Guesses({}, {}), {other}).kind, Kind::kSuccessor);
-    }
-  }
-}
-
-TEST_F(LifecycleTest, ASuccessorOnACopyReplacesNothing) {
-  const io::PeerHello next = RestoredHello(model::OriginOfSuccessor(kCluster, 0));
-  const io::PeerHello member{.id = model::ServerId(2), .storage = model::StorageId(102)};
-  EXPECT_EQ(Judge({next, &member}), Kind::kRefused);
-  EXPECT_EQ(Judge({next, &member, /*connected_is_silent=*/true}), Kind::kSuccessor);
-  io::PeerHello elsewhere = next;
-  elsewhere.self.peer_address = "staging:1";
-  EXPECT_EQ(Judge({elsewhere}), Kind::kRefused);
-  io::PeerHello overruled = next;
-  overruled.last = model::Revision(999);
-  EXPECT_EQ(Judge({overruled}), Kind::kRefused);
+  const auto judge = [&](uint64_t origin) {
+    const io::PeerHello hello{.id = model::ServerId(2),
+                              .storage = model::StorageId(7),
+                              .origin = origin,
+                              .self = members.members[1]};
+    return JudgeHello({.flags = flags, .members = members, .cluster = kCluster}, Guesses({}, {}),
+                      {hello})
+        .kind;
+  };
+  EXPECT_EQ(judge(0x1234'5678'a000'0002), Kind::kRefused);
+  EXPECT_EQ(judge(0), Kind::kAccepted);
 }
 
 }  // namespace

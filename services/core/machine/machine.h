@@ -146,6 +146,12 @@ class Machine {
   // Revision of the data of /zookeeper/config; none if there is no such node.
   model::Revision config_revision() const;
 
+  // Returns true if a server has numbered a command for a client since the ensemble began.
+  bool has_sources() const { return state_.has_sources(); }
+  // Returns the newest start of this data directory's server that has had a command applied.
+  model::StartCount LastStartOf(model::StorageId storage) const {
+    return state_.SourceOf(storage).start;
+  }
   // The number of the last command of this source that was applied; none if there was none.
   model::SourceNumber LastNumberOf(const model::Source& source) const;
   // The version of the machine's behaviour that is in force.

@@ -63,6 +63,7 @@ class State {
   std::shared_ptr<const model::Acl> AclOf(codec::AclId id) const;
   // True if a node can get `acl` without a new record.
   bool HasAcl(const model::Acl& acl) const;
+  bool has_sources() const { return !sources_.empty(); }
   codec::SourceRecord SourceOf(model::StorageId storage) const;
   model::ClusterId cluster() const { return cluster_; }
   uint64_t origin() const { return origin_; }

@@ -274,7 +274,7 @@ model::Revision Raft::known_committed() const {
 // server without that entry can win an election against it (thesis 4.2.2). Its own vote does not
 // count then.
 bool Raft::CanCampaign() const {
-  return members_.MayBeVoter(config_.id, config_.storage, committed_);
+  return !is_passive_ && members_.MayBeVoter(config_.id, config_.storage, committed_);
 }
 
 bool Raft::IsVoter() const { return members_.IsVoter(config_.id, config_.storage); }

@@ -167,6 +167,8 @@ class Raft {
   void SetCapacity(Capacity capacity);
   // Sets the measured round trip to the farthest voter. Elections wait that long for their replies.
   void SetRoundTrip(base::Duration round_trip) { round_trip_ = round_trip; }
+  // A passive server does not stand for election. REQUIRES: it is a follower.
+  void SetPassive(bool is_passive) { is_passive_ = is_passive; }
 
   // --- Outputs --------------------------------------------------------------------------------
 
@@ -185,6 +187,7 @@ class Raft {
   model::Revision committed() const { return committed_; }
   model::Revision last_index() const { return log_.last(); }
   // The log up to here is on this server's disk.
+  const Log& log() const { return log_; }
   model::Revision persisted() const { return persisted_; }
   // The newest append that was handed to the disk, and the newest that is on it.
   AppendId last_append() const { return last_append_; }
@@ -387,6 +390,7 @@ class Raft {
   model::Revision leader_committed_;
   Capacity capacity_;
   base::Duration round_trip_{0};
+  bool is_passive_ = false;
   // Until then, the election in which this server has voted may still be waiting for disks, and the
   // server neither asks for pre-votes nor grants them. It is kNever while the vote is being
   // written. Invariant: it is in the past once the term's leader is known, and if there is no vote.

@@ -11,6 +11,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "codec/command.h"
+#include "model/lineage.h"
 #include "model/machine_version.h"
 #include "replica/members/upgrade_hold.h"
 
@@ -57,6 +58,11 @@ raft::Recovered TakeLog(Recovered* recovered, model::Membership first_membership
   recovered->raft.committed = UnstoredFounding(*recovered);
   recovered->raft.membership = std::move(first_membership);
   return std::move(recovered->raft);
+}
+
+// An earlier release may have replaced the data, and left the file of the old ensemble.
+model::Lineage OwnLineage(model::Lineage stored, model::ClusterId cluster) {
+  return stored.cluster == cluster ? std::move(stored) : model::Lineage();
 }
 
 raft::Config RaftConfig(const Options& options) {
@@ -106,6 +112,8 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
           recovered->kept.get())),
       life({options, stored, !raft.membership().members.empty()}),
       guesses({stored.set_aside.value_or(model::ClusterId()), recovered->claimed_by}),
+      lineage(OwnLineage(std::move(recovered->lineage), state.cluster())),
+      is_unfinished(recovered->unfinished.has_value()),
       lanes(options.lane_unread_bytes_max, adapters.memory),
       serving({silence_max(), options.stall_timeout}),
       budget(observer.clock, options.raft.heartbeat / 5),
@@ -113,6 +121,7 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
   CHECK(options.id);
   CHECK(options.storage);
   CHECK(options.start);
+  raft.SetPassive(IsHalted());
   ensemble_time.Observe(state.machine().stamp(), state.machine().clock_offset_ms(), now_, false);
   PublishNamespaces();
   if (state.UpdateWithdrawals()) PublishWithdrawals();
@@ -123,13 +132,11 @@ bool Context::IsMember(const io::PeerHello& hello) const {
   return lifecycle::IsMemberOf(raft.membership(), hello);
 }
 
-lifecycle::Standing Context::standing() const {
+lifecycle::ServerView Context::view() const {
   return {.flags = options,
           .members = raft.membership(),
           .cluster = state.cluster(),
           .origin = state.origin(),
-          .last = LastKnown(),
-          .last_term = raft.last_term(),
           .version = state.version(),
           .leads = IsLeader(),
           .was_bootstrapped = life->was_bootstrapped()};
@@ -155,8 +162,18 @@ std::vector<model::ServerId> Context::Voters() const {
 
 std::string Context::DescribeNotServing() const {
   if (shutting_down_) return "the server is stopping";
+  if (lineage->stopped_for) {
+    return absl::StrCat("this server has met cluster ", model::ClusterIdText(lineage->stopped_for),
+                        " of the same line as its own, and only one of the two may serve. It keeps "
+                        "its data until `pando recover-quorum --lost` names the servers whose data "
+                        "is to be given up; `pando doctor` shows that command");
+  }
+  if (*is_unfinished) {
+    return "this server has built a restored ensemble, and waits for the command to finish it. If "
+           "the command has ended, the server soon goes back to its old data";
+  }
   if (raft.leader()) return serving->reason();
-  std::string text = life->DescribeWait(standing(), *guesses, now_);
+  std::string text = life->DescribeWait(view(), *guesses, now_);
   const bool is_explained = life->has_lost_data() || life->forming() != nullptr;
   if (!is_explained && !founded_again->empty()) {
     text = absl::StrCat(

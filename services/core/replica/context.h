@@ -22,12 +22,13 @@
 #include "base/time.h"
 #include "io/peers.h"
 #include "io/shared_namespaces.h"
-#include "lifecycle/guesses.h"
+#include "lifecycle/legacy/guesses.h"
 #include "lifecycle/lifecycle.h"
 #include "model/ids.h"
 #include "model/machine_version.h"
 #include "model/membership.h"
 #include "model/reply.h"
+#include "model/succession.h"
 #include "raft/raft.h"
 #include "replica/applied_state.h"
 #include "replica/ensemble_time.h"
@@ -46,6 +47,7 @@ namespace pando::replica {
 class Founding;
 class PeerDirectory;
 class Replica;
+class Rivals;
 
 class Context {
  public:
@@ -72,6 +74,8 @@ class Context {
   // entries of earlier terms. Until then those entries may still expire a session or change the
   // membership, so the leader answers no request about either.
   bool IsLeaderReady() const { return IsLeader() && state.applied() >= leads_from_; }
+  // Returns true if this server serves no client, takes no part in Raft, and has no channels.
+  bool IsHalted() const { return *is_unfinished || lineage->stopped_for; }
   // Returns true if another server is known to be the leader.
   bool Follows() const { return raft.leader() && raft.leader() != options.id; }
   // Returns true if the membership has the sender of `hello`, with the same storage id.
@@ -79,7 +83,7 @@ class Context {
   // The servers to connect to: those of the membership, or of the ensemble that is forming.
   const model::Membership& KnownMembers() const;
   std::vector<model::ServerId> Voters() const;
-  lifecycle::Standing standing() const;
+  lifecycle::ServerView view() const;
   // Returns the version that the ensemble runs, or to which any leader raises it. This is also
   // known to a server that has restarted and not applied its log yet.
   uint32_t ReachedVersion() const;
@@ -153,6 +157,9 @@ class Context {
   Owned<lifecycle::Guesses, PeerDirectory> guesses;
   // The members whose last call came from another ensemble with this cluster id.
   Owned<absl::btree_set<model::ServerId>, PeerDirectory> founded_again;
+  Owned<model::Lineage, Rivals> lineage;
+  // This server has built a successor, which no command has finished yet.
+  Owned<bool, Rivals> is_unfinished;
   Lanes lanes;
   Owned<Serving, Replica> serving;
   TurnBudget budget;

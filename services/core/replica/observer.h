@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/exit.h"
+#include "base/status.h"
 #include "base/time.h"
 #include "io/peer_position.h"
 #include "model/change.h"
@@ -65,6 +66,9 @@ struct Observer {
   // This server's flags name no other server, and an ensemble has called it as a member. The driver
   // must keep that ensemble's id for Recovered::claimed_by.
   std::function<void(model::ClusterId)> on_claimed;
+  // The driver must store this for Recovered::lineage, and sync it. That also finishes a successor.
+  // It happens at most twice in the life of a data directory, so this callback may block.
+  std::function<absl::Status(const model::Lineage&)> on_lineage;
   // The driver must start this server again, and pass it the cause. The replica does nothing after
   // this call.
   std::function<void(const model::RestartCause&)> on_restart;

@@ -21,13 +21,14 @@
 #include "io/shared_namespaces.h"
 #include "io/store.h"
 #include "io/worker.h"
-#include "lifecycle/standing.h"
+#include "lifecycle/server_view.h"
 #include "machine/machine.h"
 #include "model/acl.h"
 #include "model/formation.h"
 #include "model/ids.h"
 #include "model/limits.h"
 #include "model/membership.h"
+#include "model/restart_cause.h"
 #include "raft/raft.h"
 
 namespace pando::replica {
@@ -93,6 +94,10 @@ struct Recovered {
   model::ClusterId claimed_by = {};
   // This says why the restore or the recovery has failed for which this server has restarted.
   std::string succession_error = {};
+  // This is as last reported to Observer::on_lineage.
+  model::Lineage lineage = {};
+  // This is set if this start has built a successor. It has the order for that.
+  std::optional<model::Succession> unfinished = std::nullopt;
 };
 
 // The adapters that a replica uses. All must outlive it.

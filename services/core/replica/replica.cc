@@ -51,7 +51,8 @@ Replica::Replica(Options options, Recovered recovered, Adapters adapters, Observ
     : ctx_(std::move(options), &recovered, std::move(adapters), std::move(observer), rng, now,
            &watches_),
       storage_(ctx_, recovered),
-      peers_(ctx_, std::move(recovered.peer_positions)) {
+      peers_(ctx_, std::move(recovered.peer_positions)),
+      successions_(ctx_, peers_, std::move(recovered.unfinished)) {
   founding_.CheckFlags(recovered);
   if (ctx_.raft.doubts_tail()) {
     ctx_.Warn(
@@ -318,6 +319,7 @@ void Replica::RunPeriodicTasks() {
 
 void Replica::ReviewMembers() {
   founding_.Remind();
+  peers_.ReviewLineage();
   if (ctx_.IsLeader()) return leadership_->membership_changes().FollowAnnouncements();
   if (!ctx_.Follows()) return;
   for (model::Member& joiner : peers_.Joiners()) {
@@ -391,13 +393,14 @@ void Replica::UpdateServing() {
   const bool was_stale = ctx_.serving->stale();
   const bool was_readable = ctx_.serving->readable();
   if (!was_readable && !founding_.CheckCluster()) return;
-  if (ctx_.life->phase() != model::Phase::kMember) founding_.CheckSeated();
+  if (ctx_.life->phase() != model::Phase::kMember) founding_.CheckAdmitted();
   ctx_.serving.Mutable().Update(
       ctx_.now(),
       {.has_leader = bool{ctx_.raft.leader()},
        .has_cluster = bool{ctx_.state.cluster()},
        .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
        .stalled = ctx_.state.on_worker() && jobs_.elapsed() >= ctx_.options.stall_timeout,
+       .halted = ctx_.IsHalted(),
        .stopping = ctx_.shutting_down(),
        .rejoining = ctx_.life->phase() != model::Phase::kMember,
        .left_behind = peers_.health().left_behind(),
@@ -443,6 +446,7 @@ Gauges Replica::gauges() const {
     gauges.not_serving = ctx_.NotServing().detail;
   gauges.readable = ctx_.serving->readable();
   gauges.phase = ctx_.life->phase();
+  gauges.has_stopped_for_rival = bool{ctx_.lineage->stopped_for};
   gauges.role = ctx_.raft.role();
   gauges.leader = ctx_.raft.leader();
   gauges.term = ctx_.raft.term();

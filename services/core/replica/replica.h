@@ -111,7 +111,7 @@ class Replica {
   Snapshots snapshots_{ctx_, storage_, peers_};
   Founding founding_{ctx_, peers_};
   Bootstrap bootstrap_{ctx_, peers_.channels(), founding_};
-  Successions successions_{ctx_, peers_};
+  Successions successions_;
   std::unique_ptr<Leadership> leadership_;  // not null if ctx_.IsLeader()
   Sessions sessions_{ctx_, leadership_};
   AdminRequests admin_requests_{ctx_, peers_.reports(), leadership_};

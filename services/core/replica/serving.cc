@@ -46,19 +46,21 @@ void Serving::Update(base::Instant now, const Facts& facts) {
 }
 
 Serving::State Serving::Decide(base::Instant now, const Facts& facts) {
-  const bool no_leader = HasLasted(!facts.has_leader, no_leader_max_, now, &no_leader_since_);
+  const bool no_leader =
+      HasLasted(!facts.has_leader && !facts.halted, no_leader_max_, now, &no_leader_since_);
   const bool disk_full = HasLasted(facts.disk_full, kDiskFullGrace, now, &disk_full_since_);
   // A verdict counts only after it has lasted for a while, because a server that was merely
   // suspended reads outdated verdicts when it resumes.
   const std::optional<State> verdict = facts.rejoining ? std::nullopt : StateFor(facts.left_behind);
   const bool left_behind = HasLasted(verdict.has_value(), no_leader_max_, now, &left_behind_since_);
   if (facts.stopping) return State::kStopping;
+  if (facts.halted) return State::kHalted;
   if (facts.stalled) return State::kStalled;
   if (no_leader) {
     lag_ = {};
     return State::kNoLeader;
   }
-  if (!facts.has_leader) return state_;
+  if (!facts.has_leader) return state_ == State::kHalted ? State::kStarting : state_;
   if (disk_full) return State::kDiskFull;
   const bool started = facts.has_cluster && start_target_ && facts.applied >= *start_target_;
   const bool keeps_up = lag_.Update(now, facts.applied, facts.committed) && started;
@@ -85,6 +87,8 @@ const char* Serving::reason() const {
       return "the server's disk is full and the ensemble goes on without it: free some space";
     case State::kStalled:
       return "the server has worked on one request for longer than --stall-timeout";
+    case State::kHalted:
+      return "the server waits for an operator's command";
     case State::kUnheard:
       return "the leader does not hear this server: check that it can connect to the leader";
     case State::kSlowDisk:

@@ -36,6 +36,7 @@ class Serving {
     kBehind,
     kDiskFull,
     kStalled,
+    kHalted,
     // The next three states are the leader's verdicts on this server: it is unreachable, its disk
     // is slow, or it acknowledges entries too late.
     kUnheard,
@@ -53,6 +54,8 @@ class Serving {
     bool disk_full = false;
     // One command or query has been on the worker for too long.
     bool stalled = false;
+    // This is the value of Context::IsHalted().
+    bool halted = false;
     bool stopping = false;
     // The server is not in the phase kMember.
     bool rejoining = false;

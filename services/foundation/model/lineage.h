@@ -46,19 +46,9 @@ constexpr bool IsOrReplaces(ClusterId ensemble, ClusterId named) {
   return ensemble == named || (!same_generation && IsRestoredFrom(ensemble, named));
 }
 
-// Returns the origin of an ensemble that is ordered to take the place of `cluster`, whose own
-// origin is 0 unless it was restored. The lowest bits stay the same along a line of successors,
-// whereas an offline restore, which may be a rehearsal, begins a new line. Only the origins of
-// successors are even.
-constexpr uint64_t OriginOfSuccessor(ClusterId cluster, uint64_t origin) {
-  return (OriginOf(cluster, origin != 0 ? origin : cluster.value()) | 2) - 1;
-}
-constexpr bool IsSuccessor(uint64_t origin) { return origin != 0 && origin % 2 == 0; }
-
-// Returns true if `other` is the origin of a successor in the line of `cluster`, earlier or later.
-constexpr bool IsSuccessorInLine(uint64_t other, ClusterId cluster, uint64_t origin) {
-  return ((other ^ OriginOfSuccessor(cluster, origin)) & kOwnIdMask) == 0 &&
-         (IsRestoredFrom(ClusterId(other), cluster) || IsRestoredFrom(cluster, ClusterId(other)));
+// Returns true if the two ids are of one ensemble, before and after restores.
+constexpr bool AreRelated(ClusterId a, ClusterId b) {
+  return a == b || IsRestoredFrom(a, b) || IsRestoredFrom(b, a);
 }
 
 // Returns the id of a new ensemble whose servers' configuration names the ensemble `named`, which

@@ -40,6 +40,11 @@ enum class Mutant : uint8_t {
   kLiveMemberReplaced,
   kLostDataFounds,
   kRepairEndsEarly,
+  // Succession.
+  kLaterWritesGivenUp,
+  kRivalGoesOn,
+  kCopyReplacesOriginal,
+  kUnfinishedCounts,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

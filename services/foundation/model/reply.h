@@ -225,6 +225,8 @@ struct EnsembleStatus {
     Membership known_servers = {};
     StartCount start = {};
     std::string restore_error = {};
+    bool has_unfinished_successor = false;
+    ClusterId stopped_for = {};
     friend bool operator==(const Server&, const Server&) = default;
   };
   ClusterId cluster;

@@ -7,11 +7,13 @@
 #include <cstdint>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "base/time.h"
 #include "model/ids.h"
 #include "model/lineage.h"
 #include "model/membership.h"
+#include "model/succession.h"
 
 namespace pando::model {
 
@@ -32,29 +34,42 @@ struct Succession {
     return std::max(above, revision + RevisionsSkippedAt(now));
   }
   // Returns the term after which it begins. That is far above the old ensemble's, because a server
-  // without data may hear both leaders for a moment. It also counts the milliseconds since 2026, so
-  // that of two successors which know nothing of each other, the later one prevails.
-  Term BaseTerm(Term of_state, base::WallTime now) const {
+  // without data may hear the old leader just before the new one.
+  Term BaseTerm(Term of_state) const {
     constexpr uint64_t kTermsSkipped = 100;
-    return std::max({term, of_state, Term(RevisionsSkippedAt(now) / 1'000)}) + kTermsSkipped;
+    return std::max(term, of_state) + kTermsSkipped;
+  }
+  // Returns the successor's id, which is also its origin. If the server belongs to no ensemble, the
+  // successor follows the backup's ensemble `of_state`.
+  ClusterId Id(ClusterId of_state) const {
+    const ClusterId replaced = predecessors.empty() ? of_state : predecessors.front().cluster;
+    return NewClusterId(configured, OriginOf(replaced, random), random);
   }
 
   Membership members;
   // This names the backup that has the state. If it is 0, the server's own tree and log have it.
   uint64_t upload = 0;
-  // This is from OriginOfSuccessor. It is 0 if the server belongs to no ensemble, and the backup's
-  // ensemble is then the predecessor.
-  uint64_t origin = 0;
+  ClusterId configured = {};  // This is the server's --cluster-id.
+  uint64_t random = 0;
   // These say how far the old ensemble is known to have come.
   Revision above = {};
   Term term = {};
+  // These are the server's own ensemble and those before it. The command adds what it has seen.
+  std::vector<Predecessor> predecessors = {};
+  // The command has this long to finish the successor. If it is 0, the server does so at once.
+  uint64_t finish_within_ms = 0;
 };
 
 // This server's ensemble has a successor, from which the server is to get its data.
 struct Superseded {};
 
+// The server starts again on what its data directory says, which is not what it is running as.
+struct Reload {
+  std::string why;
+};
+
 // The first alternative is an ordinary start.
-using RestartCause = std::variant<std::monostate, Damage, Succession, Superseded>;
+using RestartCause = std::variant<std::monostate, Damage, Succession, Superseded, Reload>;
 
 }  // namespace pando::model
 

@@ -55,6 +55,7 @@ struct ServerStatus {
   // The state is not known to lack anything that this server had applied before its start.
   bool readable = false;
   Phase phase = Phase::kMember;
+  bool has_stopped_for_rival = false;  // See model::Lineage::stopped_for.
   uint64_t disk_free_bytes = 0;
   bool no_space = false;
   bool overloaded = false;

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/log.h"
+#include "codec/succession.h"
 #include "model/limits.h"
 #include "net/detect_tls.h"
 #include "pando/internal/v1/peer.pb.h"
@@ -225,11 +226,13 @@ void Connection::Finish(rpc::CallId id, const absl::Status& status) {
   Flush();
 }
 
-void Connection::Refuse(rpc::CallId id, io::Refusal refusal, const std::string& detail) {
+void Connection::Refuse(rpc::CallId id, io::Refusal refusal, const std::string& detail,
+                        const model::EnsembleSummary* ensemble) {
   shared_->refusals.Record(Refusals::ReasonOf(refusal), caller_, detail);
   ChannelResponse response;
   response.set_refusal(static_cast<uint32_t>(refusal));
   response.set_detail(detail);
+  response.set_ensemble(codec::EncodeEnsembleSummary(ensemble));
   server_.Send(id, response.SerializeAsString());
   Finish(id, absl::OkStatus());
 }
@@ -280,6 +283,7 @@ void Connection::OnHello(rpc::CallId id, Call* call, std::string_view message) {
   if (const absl::Status named = CheckCertificate(greeting.hello); !named.ok()) {
     return Refuse(id, Refusals::Reason::kWrongName, named);
   }
+  greeting.hello.ensemble = codec::DecodeEnsembleSummary(request.ensemble());
   const Callers::Caller caller = {greeting.hello.id, greeting.hello.storage};
   const io::ChannelId number = call->number;
   call->known = true;

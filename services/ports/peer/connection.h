@@ -78,7 +78,8 @@ class Connection : private rpc::Server::Service {
 
   // Both end a call that is in shared->callers, and tell the caller why. Nothing of the call is
   // posted to the inbox afterwards except PeerClosed.
-  void Refuse(rpc::CallId id, io::Refusal refusal, const std::string& detail);
+  void Refuse(rpc::CallId id, io::Refusal refusal, const std::string& detail,
+              const model::EnsembleSummary* ensemble = nullptr);
   void Refuse(rpc::CallId id, Refusals::Reason reason, const absl::Status& why);
 
  private:

@@ -135,6 +135,11 @@ void GrpcPeers::Refuse(io::ChannelId channel, io::Refusal refusal, std::string d
   listener_.Refuse(channel, refusal, std::move(detail));
 }
 
+void GrpcPeers::RefuseEnsemble(io::ChannelId channel, std::string detail,
+                               std::shared_ptr<const model::EnsembleSummary> ensemble) {
+  listener_.Refuse(channel, io::Refusal::kWrongCluster, std::move(detail), std::move(ensemble));
+}
+
 std::shared_ptr<io::ScanSink> GrpcPeers::SendSnapshot(model::ServerId to) {
   return std::make_shared<SnapshotSink>(options_, inbox_, to,
                                         protocol::EncodeGreeting({.to = to, .hello = hello()}),

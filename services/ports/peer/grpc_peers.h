@@ -56,6 +56,8 @@ class GrpcPeers : public io::Peers {
       PANDO_EXCLUDES(mutex_);
   bool IsCongested(model::ServerId to) override;
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string detail) override;
+  void RefuseEnsemble(io::ChannelId channel, std::string detail,
+                      std::shared_ptr<const model::EnsembleSummary> ensemble) override;
   std::shared_ptr<io::ScanSink> SendSnapshot(model::ServerId to) override PANDO_EXCLUDES(mutex_);
 
   // The port it listens on.

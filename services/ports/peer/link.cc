@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/log.h"
+#include "codec/succession.h"
 #include "model/limits.h"
 #include "pando/internal/v1/peer.pb.h"
 #include "protocol/wire.h"
@@ -20,8 +21,9 @@ constexpr std::string_view kMethod = "/pando.internal.v1.PeerService/Channel";
 // cause a call each time.
 constexpr std::chrono::milliseconds kCallBackInterval(20);
 
-std::string RequestOf(std::string frame) {
+std::string RequestOf(std::string frame, const model::EnsembleSummary* ensemble = nullptr) {
   internal::v1::ChannelRequest request;
+  if (ensemble != nullptr) request.set_ensemble(codec::EncodeEnsembleSummary(ensemble));
   request.set_frame(std::move(frame));
   return request.SerializeAsString();
 }
@@ -170,10 +172,12 @@ void Link::Connect() {
                             .tls = tls_failure_ ? nullptr : shared_.options.current_tls(),
                             .ping_timeout = shared_.options.ping_timeout});
   const auto self = shared_from_this();
+  const io::PeerHello hello = shared_.hello();
   call_->Start({.on_ready = [self] { self->OnReady(); },
                 .on_message = [self](std::string_view answer) { self->OnAnswer(answer); },
                 .on_end = [self](const absl::Status& status) { self->OnEnd(status); }},
-               RequestOf(protocol::EncodeGreeting({.to = address_.id, .hello = shared_.hello()})));
+               RequestOf(protocol::EncodeGreeting({.to = address_.id, .hello = hello}),
+                         hello.ensemble.get()));
 }
 
 void Link::OnReady() {
@@ -202,7 +206,8 @@ void Link::OnAnswer(std::string_view answer) {
   if (std::exchange(refused_, true)) return;
   if (response.ParseFromArray(answer.data(), static_cast<int>(answer.size()))) {
     const auto refusal = static_cast<io::Refusal>(response.refusal() & 0xff);
-    shared_.inbox->Post(io::PeerRefused{address_.id, refusal, response.detail()});
+    shared_.inbox->Post(io::PeerRefused{address_.id, refusal, response.detail(),
+                                        codec::DecodeEnsembleSummary(response.ensemble())});
   }
   call_->Cancel();
 }

@@ -153,11 +153,13 @@ void Listener::Sweep() {
   }
 }
 
-void Listener::Refuse(io::ChannelId id, io::Refusal refusal, std::string detail) {
-  asio::post(*shared_.context, [this, id, refusal, detail = std::move(detail)] {
-    const auto found = shared_.callers.Find(id);
-    if (found) found->connection->Refuse(found->id, refusal, detail);
-  });
+void Listener::Refuse(io::ChannelId id, io::Refusal refusal, std::string detail,
+                      std::shared_ptr<const model::EnsembleSummary> ensemble) {
+  asio::post(*shared_.context,
+             [this, id, refusal, detail = std::move(detail), ensemble = std::move(ensemble)] {
+               const auto found = shared_.callers.Find(id);
+               if (found) found->connection->Refuse(found->id, refusal, detail, ensemble.get());
+             });
 }
 
 }  // namespace pando::peer

@@ -50,7 +50,8 @@ class Listener {
   void SetCluster(model::ClusterId cluster) { shared_.cluster = cluster.value(); }
   // Ends a channel, if it is still open. Runs on the context's thread; after that only PeerClosed
   // is posted for the channel.
-  void Refuse(io::ChannelId id, io::Refusal refusal, std::string detail);
+  void Refuse(io::ChannelId id, io::Refusal refusal, std::string detail,
+              std::shared_ptr<const model::EnsembleSummary> ensemble = nullptr);
 
   const Refusals& refusals() const { return shared_.refusals; }
   int port() const { return port_; }

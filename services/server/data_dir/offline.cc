@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "data_dir/foreign_files.h"
+#include "store/lineage_file.h"
 
 namespace pando::server {
 namespace {
@@ -37,6 +38,13 @@ absl::StatusOr<Offline> OpenOffline(const std::string& path, OfflineAccess acces
                                      : posix::Lock::Acquire(*offline.disk);
   if (!lock.ok()) return lock.status();
   offline.lock = *std::move(lock);
+  const absl::StatusOr<std::string> before = store::FindDataBeforeUnfinished(offline.disk.get());
+  if (!before.ok()) return before.status();
+  if (!before->empty()) {
+    return absl::FailedPreconditionError(absl::StrCat(
+        path, " has a restore that no command has finished. The server's next start puts its data ",
+        "back, which is in ", path, "/", *before, " until then"));
+  }
   return offline;
 }
 

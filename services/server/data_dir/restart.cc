@@ -27,6 +27,7 @@
 #include "base/remembered.h"
 #include "base/wire.h"
 #include "codec/membership.h"
+#include "codec/succession.h"
 #include "posix/clock.h"
 #include "posix/descriptor.h"
 #include "posix/shortage.h"
@@ -96,6 +97,7 @@ std::string DescribeCause(const model::RestartCause& cause) {
     return absl::StrCat("an operator has run `pando ",
                         succession->upload != 0 ? "restore`" : "recover-quorum`");
   }
+  if (const auto* reload = std::get_if<model::Reload>(&cause)) return reload->why;
   return std::holds_alternative<model::Superseded>(cause)
              ? "the ensemble has a successor"
              : "the data that was set aside can be read again";
@@ -111,7 +113,10 @@ std::string EncodeCause(const model::RestartCause& cause) {
     out.Bytes(DescribeCause(cause));
   } else if (const auto* succession = std::get_if<model::Succession>(&cause)) {
     out.Varint(succession->upload);
-    out.Varint(succession->origin);
+    out.Varint(succession->configured.value());
+    out.Varint(succession->random);
+    out.Varint(succession->finish_within_ms);
+    out.Bytes(codec::EncodeLineage({.predecessors = succession->predecessors}));
     out.Varint(succession->above.value());
     out.Varint(succession->term.value());
     out.Bytes(codec::EncodeMembership(succession->members));
@@ -121,8 +126,8 @@ std::string EncodeCause(const model::RestartCause& cause) {
 
 bool DecodeCause(std::string_view bytes, model::RestartCause* cause) {
   base::Reader in(bytes);
-  const std::array<model::RestartCause, 4> kinds = {std::monostate(), Damage(), model::Succession(),
-                                                    model::Superseded()};
+  const std::array<model::RestartCause, 5> kinds = {std::monostate(), Damage(), model::Succession(),
+                                                    model::Superseded(), model::Reload()};
   const uint64_t kind = in.Varint();
   if (kind >= kinds.size()) return false;
   model::RestartCause read = kinds[kind];
@@ -131,7 +136,12 @@ bool DecodeCause(std::string_view bytes, model::RestartCause* cause) {
     damage->what = in.Bytes();
   } else if (auto* succession = std::get_if<model::Succession>(&read)) {
     succession->upload = in.Varint();
-    succession->origin = in.Varint();
+    succession->configured = model::ClusterId(in.Varint());
+    succession->random = in.Varint();
+    succession->finish_within_ms = in.Varint();
+    model::Lineage lineage;
+    if (!codec::DecodeLineage(in.Bytes(), &lineage)) return false;
+    succession->predecessors = std::move(lineage.predecessors);
     succession->above = model::Revision(in.Varint());
     succession->term = model::Term(in.Varint());
     if (!codec::DecodeMembership(in.Bytes(), &succession->members)) return false;
@@ -199,7 +209,10 @@ void Restart::RunIfRequested() {
                              " repairs in a row: replace the disk"));
   }
   if (is_ordered) {
-    base::Log(base::Severity::kWarning, "restarting to replace the data", {{"reason", what}});
+    base::Log(base::Severity::kWarning,
+              std::holds_alternative<model::Reload>(cause) ? "restarting"
+                                                           : "restarting to replace the data",
+              {{"reason", what}});
   } else {
     base::Log(base::Severity::kError, "restarting to repair the data directory",
               {{"damage", what}});

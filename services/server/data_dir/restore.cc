@@ -140,17 +140,14 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, const Config& config,
   }
   InitialState initial{.from = *header, .before = machine.counts(), .machine = std::move(loaded)};
   initial.mark.revision = AboveNearSessions(base + model::kRestoreRevisionGap, machine);
-  initial.mark.term = succession != nullptr
-                          ? succession->BaseTerm(header->mark.term, posix::WallNow())
-                          : header->mark.term;
-  uint64_t origin = succession != nullptr ? succession->origin : 0;
-  if (origin == 0 && machine.cluster() && succession != nullptr) {
-    origin = model::OriginOfSuccessor(machine.cluster(), machine.origin());
-  } else if (origin == 0) {
-    origin = model::OriginOf(
-        machine.cluster(),
-        base::Hash64(codec::SnapshotEncoder(*header).encoded(), initial.mark.revision.value()));
-  }
+  initial.mark.term =
+      succession != nullptr ? succession->BaseTerm(header->mark.term) : header->mark.term;
+  const uint64_t origin =
+      succession != nullptr
+          ? succession->Id(machine.cluster()).value()
+          : model::OriginOf(machine.cluster(),
+                            base::Hash64(codec::SnapshotEncoder(*header).encoded(),
+                                         initial.mark.revision.value()));
   if (members.members.empty() && machine.membership().members.size() > 1) {
     for (const model::Member& member : machine.membership().members) {
       if (member.storage) initial.peers.push_back({.storage = member.storage});
@@ -168,6 +165,12 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, const Config& config,
   if (!members.members.empty()) {
     initial.mark.revision = initial.mark.revision + 1;
     initial.changed.Add(machine.ApplyMembership(initial.mark.revision, members).delta);
+  }
+  // A successor has its id from its first moment. Any other ensemble gets it from its first leader.
+  if (succession != nullptr) {
+    initial.mark.revision = initial.mark.revision + 1;
+    const model::Command founding{.body = model::Bootstrap{.cluster = model::ClusterId(origin)}};
+    initial.changed.Add(machine.Apply(initial.mark.revision, founding).delta);
   }
   initial.mark.digest = machine.digest();
   initial.after = machine.counts();

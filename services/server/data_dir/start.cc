@@ -20,6 +20,7 @@
 #include "posix/random.h"
 #include "posix/thread.h"
 #include "posix/uncached_disk.h"
+#include "store/lineage_file.h"
 #include "store/peers_file.h"
 #include "store/recover.h"
 #include "store/set_aside.h"
@@ -199,7 +200,8 @@ void Loader::OnChange(store::StartStep step, const std::string& dir) {
               "got the data from the other servers",
               {{"moved_to", PathOf(dir)}});
   } else if (step == kBecomeSuccessor) {
-    base::Log(kWarning, "this server is the only voter of a restored ensemble",
+    base::Log(kWarning,
+              "this server has built a restored ensemble, which the command has to finish",
               {{"old_data", PathOf(dir)}});
   } else if (step == kYieldToSuccessor) {
     base::Log(kWarning, "this server starts empty, and gets its data from the restored ensemble",
@@ -384,6 +386,14 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options) {
   const store::StartFacts& facts = started->facts;
   opened.may_put_back = facts.may_put_back;
   opened.recovered.set_aside = started->set_aside;
+  opened.recovered.unfinished = started->unfinished;
+  if (const auto lineage = store::ReadLineage(opened.disk.get()); lineage.ok()) {
+    opened.recovered.lineage = *lineage;
+  } else {
+    base::Log(base::Severity::kWarning,
+              "cannot read which ensembles this one has replaced; the other servers supply that",
+              {{"error", std::string(lineage.status().message())}});
+  }
   options.record->SetHasSetAside(!facts.set_aside.data.empty() || facts.set_aside.tree);
   opened.disk->WaitWithoutLimit();
   return opened;

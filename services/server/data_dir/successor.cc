@@ -8,6 +8,7 @@
 #include "data_dir/restore.h"
 #include "posix/random.h"
 #include "store/exchange.h"
+#include "store/lineage_file.h"
 
 namespace pando::server {
 namespace {
@@ -20,6 +21,12 @@ std::string UploadPath(uint64_t upload) {
 
 absl::Status StoreUpload(io::Disk* disk, uint64_t upload, uint64_t offset, std::string_view bytes) {
   if (offset == 0) {
+    const absl::StatusOr<std::string> before_unfinished = store::FindDataBeforeUnfinished(disk);
+    if (!before_unfinished.ok()) return before_unfinished.status();
+    if (!before_unfinished->empty()) {
+      return absl::InvalidArgumentError(
+          "the server waits for an earlier command to finish its successor");
+    }
     PANDO_RETURN_IF_ERROR(disk->DeleteTree(store::kScratchDir));
     PANDO_RETURN_IF_ERROR(disk->MakeDir(store::kScratchDir));
   }

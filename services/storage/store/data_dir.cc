@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "store/checked_text.h"
 #include "store/exchange.h"
+#include "store/lineage_file.h"
 #include "store/peers_file.h"
 #include "store/set_aside.h"
 #include "store/snapshot_file.h"
@@ -41,8 +42,8 @@ bool IsStoredData(std::string_view name) {
 bool IsDataDirEntry(std::string_view name) {
   if (name.ends_with(".new")) name.remove_suffix(4);  // of io::ReplaceFile
   return IsStoredData(name) || name == kIdentityFile || name == kCondemnedFile ||
-         name == kClaimedFile || name == kPeersFile || name == "lock" || name == kScratchDir ||
-         IsSetAsideEntry(name);
+         name == kClaimedFile || name == kPeersFile || name == kLineageFile || name == "lock" ||
+         name == kScratchDir || IsSetAsideEntry(name);
 }
 
 absl::Status CheckNotCondemned(io::Disk* disk) {

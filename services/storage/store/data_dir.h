@@ -8,6 +8,7 @@
 //   snapshots/
 //   quorum-recovery/  temporary files of a restore or a repair (exchange.h)
 //   peers         how far the other members' logs reach (peers_file.h); may be missing
+//   lineage       what a restore has replaced (lineage_file.h); usually missing
 //   condemned     why the data must not be used again; usually missing
 //   claimed       the id of another ensemble that has this server as a member; usually missing
 //   damaged/, damaged-tree/

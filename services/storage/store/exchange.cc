@@ -5,7 +5,9 @@
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_replace.h"
 #include "absl/strings/str_split.h"
+#include "lifecycle/legacy/released_markers.h"
 #include "store/data_dir.h"
+#include "store/lineage_file.h"
 #include "store/peers_file.h"
 #include "store/set_aside.h"
 
@@ -15,11 +17,6 @@ namespace {
 constexpr char kMovingOut[] = "moving-out.";
 constexpr char kMovingIn[] = "moving-in.";
 constexpr char kLogDir[] = "wal";
-// Release 0.4.0 wrote these. The log in the last folder was the commit of a recovery.
-constexpr char kSettingAside[] = "setting-aside";
-constexpr char kPuttingBack[] = "putting-back";
-constexpr char kReadyDir[] = "quorum-recovery/ready";
-constexpr char kOldDir[] = "quorum-recovery/old";
 
 // A plus sign stands for a slash.
 std::string MarkerOf(const Exchange& exchange) {
@@ -36,7 +33,7 @@ bool ParseMarker(std::string_view name, Exchange* exchange) {
   *exchange = {.out = parts.size() == 3 ? parts[1] : "", .in = parts.back()};
   const auto is_own = [](const std::string& dir) {
     return dir.empty() || dir == kDamagedDir || dir == kIncomingDir || dir == kDiscardedDir ||
-           dir == kReadyDir || dir.starts_with(kPredecessorPrefix);
+           dir == lifecycle::kReleasedReadyDir || dir.starts_with(kPredecessorPrefix);
   };
   return MarkerOf(*exchange) == name && is_own(exchange->out) && is_own(exchange->in);
 }
@@ -52,13 +49,13 @@ absl::Status DeleteDurably(io::Disk* disk, const std::string& name) {
 }
 
 // A predecessor also takes along what a repair has set aside, and a claim. They describe its
-// ensemble, and would mislead the successor's servers.
+// ensemble, and would mislead the successor's servers. What moves to a folder also moves back.
 bool MovesTo(const std::string& dir, const std::string& name) {
   if (dir.starts_with(kPredecessorPrefix)) {
     return IsDataDirEntry(name) && name != "lock" && name != kScratchDir && !IsExchangeMarker(name);
   }
   return IsStoredData(name) || name == kIdentityFile || name == kPeersFile ||
-         name == kDamagedTreeDir;
+         name == kLineageFile || name == kDamagedTreeDir;
 }
 
 // The log goes first, because it is the entry that is most likely to be a mount point.
@@ -70,7 +67,7 @@ absl::Status MoveData(io::Disk* disk, const std::string& from, const std::string
   std::partition(names->begin(), names->end(),
                  [](const std::string& name) { return name == kLogDir; });
   for (const std::string& name : *names) {
-    if (!MovesTo(to, name)) continue;
+    if (!MovesTo(to == "." ? from : to, name)) continue;
     const std::string path = from == "." ? name : absl::StrCat(from, "/", name);
     // After a crash, a renamed entry may have both names.
     PANDO_RETURN_IF_ERROR(HasName(*moved, name) ? disk->DeleteTree(path)
@@ -100,37 +97,6 @@ absl::Status MoveIn(io::Disk* disk, const std::string& dir) {
   return DeleteDurably(disk, MarkerOf({.out = "", .in = dir}));
 }
 
-absl::StatusOr<bool> HasReleasedRecovery(io::Disk* disk) {
-  const absl::StatusOr<std::vector<std::string>> names = NamesIn(disk, kOldDir);
-  if (!names.ok()) return names.status();
-  return HasName(*names, kLogDir);
-}
-
-// Replaces a marker of release 0.4.0 by the one that means the same.
-absl::Status TranslateReleasedMarker(io::Disk* disk) {
-  const absl::StatusOr<std::vector<std::string>> names = disk->List(".");
-  if (!names.ok()) return names.status();
-  const absl::StatusOr<bool> recovers = HasReleasedRecovery(disk);
-  if (!recovers.ok()) return recovers.status();
-  if (*recovers) {
-    const absl::Status ready = disk->List(kReadyDir).status();
-    if (!ready.ok() && !absl::IsNotFound(ready)) return ready;
-    const std::string kept = absl::StrCat(kPredecessorPrefix, 1);
-    PANDO_RETURN_IF_ERROR(
-        WriteMarker(disk, ready.ok() ? Exchange{"", kReadyDir} : Exchange{kept, kIncomingDir}));
-    PANDO_RETURN_IF_ERROR(disk->Rename(kOldDir, kept));
-    PANDO_RETURN_IF_ERROR(disk->SyncDir(kScratchDir));
-  } else if (HasName(*names, kPuttingBack)) {
-    PANDO_RETURN_IF_ERROR(WriteMarker(disk, {.out = "", .in = kDamagedDir}));
-    PANDO_RETURN_IF_ERROR(disk->Delete(kPuttingBack));
-  } else if (HasName(*names, kSettingAside)) {
-    PANDO_RETURN_IF_ERROR(disk->MakeDir(kDamagedDir));
-    PANDO_RETURN_IF_ERROR(WriteMarker(disk, {.out = kDamagedDir}));
-    PANDO_RETURN_IF_ERROR(disk->Rename(kSettingAside, kWhyFile));
-  }
-  return disk->SyncDir(".");
-}
-
 }  // namespace
 
 absl::Status RunExchange(io::Disk* disk, const Exchange& exchange) {
@@ -147,12 +113,15 @@ absl::StatusOr<bool> HasUnfinishedExchange(io::Disk* disk) {
   const absl::StatusOr<std::vector<std::string>> names = NamesIn(disk, ".");
   if (!names.ok()) return names.status();
   if (std::ranges::any_of(*names, IsExchangeMarker)) return true;
-  return HasReleasedRecovery(disk);
+  return lifecycle::HasReleasedRecovery(disk);
 }
 
 // Nothing is moved in while the first marker exists, so moving out can be repeated until then.
 absl::Status FinishExchange(io::Disk* disk) {
-  PANDO_RETURN_IF_ERROR(TranslateReleasedMarker(disk));
+  PANDO_RETURN_IF_ERROR(
+      lifecycle::TranslateReleasedMarker(disk, [disk](const auto& out, const auto& in) {
+        return WriteMarker(disk, {out, in});
+      }));
   const absl::StatusOr<std::vector<std::string>> names = disk->List(".");
   if (!names.ok()) return names.status();
   // If both markers exist, the first one sorts last.
@@ -170,7 +139,7 @@ absl::Status FinishExchange(io::Disk* disk) {
 
 bool IsExchangeMarker(std::string_view name) {
   Exchange unused;
-  return name == kSettingAside || name == kPuttingBack || ParseMarker(name, &unused);
+  return lifecycle::IsReleasedMarker(name) || ParseMarker(name, &unused);
 }
 
 absl::StatusOr<std::vector<std::string>> NamesIn(io::Disk* disk, const std::string& dir) {

@@ -6,6 +6,7 @@
 
 #include "store/data_dir.h"
 #include "store/exchange.h"
+#include "store/lineage_file.h"
 
 namespace pando::store {
 
@@ -18,11 +19,14 @@ absl::StatusOr<StartFacts> ReadStartFacts(io::Disk* disk) {
   if (!may_put_back.ok()) return may_put_back.status();
   absl::StatusOr<SetAside> set_aside = FindSetAside(disk);
   if (!set_aside.ok()) return set_aside.status();
+  absl::StatusOr<std::string> before_unfinished = FindDataBeforeUnfinished(disk);
+  if (!before_unfinished.ok()) return before_unfinished.status();
   return StartFacts{.has_unfinished_exchange = *is_unfinished,
                     .has_scratch = HasName(*names, kScratchDir),
                     .is_empty = !HasName(*names, kIdentityFile) && !HasName(*names, "wal"),
                     .may_put_back = *may_put_back,
-                    .set_aside = *std::move(set_aside)};
+                    .set_aside = *std::move(set_aside),
+                    .before_unfinished = *std::move(before_unfinished)};
 }
 
 }  // namespace pando::store

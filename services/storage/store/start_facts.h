@@ -2,6 +2,8 @@
 #ifndef PANDO_STORE_START_FACTS_H_
 #define PANDO_STORE_START_FACTS_H_
 
+#include <string>
+
 #include "base/status.h"
 #include "io/disk.h"
 #include "store/set_aside.h"
@@ -15,6 +17,8 @@ struct StartFacts {
   bool is_empty = false;  // It has neither an identity nor a log.
   bool may_put_back = false;
   SetAside set_aside = {};
+  // If the data is that of an unfinished successor, this is the folder with the data before it.
+  std::string before_unfinished = {};
 };
 
 absl::StatusOr<StartFacts> ReadStartFacts(io::Disk* disk);

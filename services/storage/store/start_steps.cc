@@ -40,7 +40,10 @@ StartStep NextStartStep(const StartFacts& facts, const StartFindings& found) {
   if (facts.has_unfinished_exchange) return kFinishExchange;
   if (std::holds_alternative<model::Succession>(found.cause)) return kBecomeSuccessor;
   if (std::holds_alternative<model::Superseded>(found.cause)) return kYieldToSuccessor;
-  if (facts.has_scratch) return kDeleteScratch;
+  // Only the process that has built a successor may wait for the command to finish it.
+  const bool is_unfinished = !facts.before_unfinished.empty();
+  if (is_unfinished && (!found.built || found.damage)) return kAbandonSuccessor;
+  if (facts.has_scratch && !is_unfinished) return kDeleteScratch;
   if (found.is_loaded) return kServe;
   return found.damage ? StepAfterDamage(facts, found, found.damage->part)
                       : StepBeforeLoading(facts, found);

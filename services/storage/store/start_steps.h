@@ -17,6 +17,7 @@ enum class StartStep : uint8_t {
   kFinishExchange,
   kBecomeSuccessor,
   kYieldToSuccessor,
+  kAbandonSuccessor,
   kDeleteScratch,
   kInspectStandIn,
   kForbidPuttingBack,
@@ -41,6 +42,8 @@ struct StartFindings {
   std::optional<bool> stand_in_has_data = std::nullopt;
   std::optional<bool> set_aside_is_sound = std::nullopt;
   std::optional<bool> has_peers = std::nullopt;
+  // This is set if this start has built a successor, and is the order for that.
+  std::optional<model::Succession> built = std::nullopt;
   bool has_verified_tree = false;
   bool has_tried_rebuilding = false;
   bool has_emptied = false;

@@ -12,6 +12,7 @@ TEST(StartSteps, FollowFromTheFactsAndTheFindings) {
   const model::Damage tree{model::DamagedPart::kTree, "rot"};
   const model::Damage log{model::DamagedPart::kLog, "rot"};
   const StartFacts stand_in{.may_put_back = true};
+  const StartFacts unfinished{.has_scratch = true, .before_unfinished = "before-recovery-1"};
   struct Row {
     StartFacts facts;
     StartFindings found;
@@ -25,6 +26,12 @@ TEST(StartSteps, FollowFromTheFactsAndTheFindings) {
       {{.has_scratch = true}, {}, kDeleteScratch},
       {{.has_scratch = true}, {.cause = model::Succession()}, kBecomeSuccessor},
       {stand_in, {.self_repair = false, .cause = model::Superseded()}, kYieldToSuccessor},
+      // The data is that of a successor which no command has finished.
+      {unfinished, {}, kAbandonSuccessor},
+      {unfinished, {.cause = model::Reload()}, kAbandonSuccessor},
+      {unfinished, {.built = model::Succession()}, kLoad},
+      {unfinished, {.built = model::Succession(), .is_loaded = true}, kServe},
+      {unfinished, {.built = model::Succession(), .damage = tree}, kAbandonSuccessor},
       // These are restarts for damage.
       {{}, {.cause = log}, kLoad},
       {{}, {.cause = tree}, kVerifyTree},

@@ -7,6 +7,7 @@
 #include "absl/strings/str_cat.h"
 #include "store/data_dir.h"
 #include "store/exchange.h"
+#include "store/lineage_file.h"
 #include "store/set_aside.h"
 
 namespace pando::store {
@@ -27,7 +28,8 @@ class Starter {
       if (!facts.ok()) return facts.status();
       const StartStep step = NextStartStep(*facts, found_);
       PANDO_RETURN_IF_ERROR(Take(step, *facts));
-      if (step == StartStep::kServe) return Started{*facts, ClusterOf(facts->set_aside)};
+      if (step == StartStep::kServe)
+        return Started{*facts, ClusterOf(facts->set_aside), found_.built};
     }
   }
 
@@ -60,6 +62,10 @@ absl::Status Starter::Take(StartStep step, const StartFacts& facts) {
       return BecomeSuccessor(NewPredecessorDir(facts.set_aside, now_));
     case StartStep::kYieldToSuccessor:
       return Move(step, {.out = NewPredecessorDir(facts.set_aside, now_)});
+    case StartStep::kAbandonSuccessor:
+      found_.built.reset();
+      loader_.OnSuccessionFailed(absl::AbortedError("no command has finished the successor"));
+      return Move(step, {.out = kDiscardedDir, .in = facts.before_unfinished});
     case StartStep::kDeleteScratch:
       return disk_->DeleteTree(kScratchDir);
     case StartStep::kInspectStandIn:
@@ -123,9 +129,11 @@ absl::Status Starter::Move(StartStep step, const Exchange& exchange) {
 // A succession that fails before its commit is not tried again, because the ensemble may have gone
 // on by then.
 absl::Status Starter::BecomeSuccessor(const std::string& predecessor) {
-  absl::Status status =
-      loader_.BuildSuccessor(std::get<model::Succession>(std::exchange(found_.cause, {})));
+  const auto succession = std::get<model::Succession>(std::exchange(found_.cause, {}));
+  absl::Status status = loader_.BuildSuccessor(succession);
+  if (status.ok()) status = MarkUnfinished(disk_, predecessor);
   if (status.ok()) status = Move(StartStep::kBecomeSuccessor, {predecessor, kIncomingDir});
+  if (status.ok()) found_.built = succession;
   if (status.ok() || HasUnfinishedExchange(disk_).value_or(true)) return status;
   loader_.OnSuccessionFailed(status);
   return absl::OkStatus();

@@ -55,6 +55,8 @@ struct Started {
   StartFacts facts;
   // This is set if there is earlier data. It is the ensemble of that data, if that is known.
   std::optional<model::ClusterId> set_aside;
+  // This is set if the start has built a successor, which is unfinished until StoreLineage.
+  std::optional<model::Succession> unfinished;
 };
 
 struct StartOptions {

@@ -90,6 +90,7 @@ FOR_ADMINISTRATORS = {
     "ClusterService/RemoveMember", "ClusterService/TransferLeadership", "ClusterService/Snapshot",
     "ClusterService/Digest", "ClusterService/FinalizeMove", "ClusterService/Bootstrap",
     "ClusterService/RecoverQuorum", "ClusterService/FinalizeUpgrade",
+    "ClusterService/FinishSuccessor",
     "ClusterService/UploadBackup", "ClusterService/Restore", "ClusterService/FollowSuccessor",
     "ClusterService/DescribeServer", "ClusterService/Withdraw",
 }

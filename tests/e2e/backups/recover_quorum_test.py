@@ -244,28 +244,21 @@ class OneSurvivor(RecoveryCase):
         self.survivor.kill()
         self.assert_whole(self.servers.start())
 
-    def test_a_crash_before_any_rename_keeps_the_old_data_or_finishes(self):
-        original = shutil.move(self.survivor.data_dir, self.folder / "original")
-        recovered = []
+    def test_a_crash_before_any_rename_keeps_the_old_data(self):
+        crashes = 0
         while True:
-            shutil.copytree(original, self.survivor.data_dir)
             self.survivor.spawn(env=self.faulty(FAULT_RENAME_PATH="recovery",
-                                                FAULT_RENAME_KILLS=str(len(recovered) + 1)))
+                                                FAULT_RENAME_KILLS=str(crashes + 1)))
             if not self.crashes_in_recovery():
                 break
+            crashes += 1
             self.survivor.close()
             self.survivor.spawn()
-            recovered.append(self.running_cluster() != self.cluster)
-            if recovered[-1]:
-                self.assertEqual(self.survivor.pando("get", "/kept").stdout, "data")
+            self.assertEqual(self.running_cluster(), self.cluster)
             self.survivor.kill()
-            self.assertFalse((self.survivor.data_dir / "quorum-recovery").exists())
-            (old,) = (self.survivor.data_dir.glob("before-recovery-*") if recovered[-1] else
-                      [self.survivor.data_dir])
-            self.survivor.pando("snapshot", "save", "--from-data-dir", old,
-                                self.folder / f"old-{len(recovered)}")
-            shutil.rmtree(self.survivor.data_dir)
-        self.assertEqual((recovered, set(recovered)), (sorted(recovered), {False, True}))
+            self.assertEqual(list(self.survivor.data_dir.glob("*recovery*")), [])
+        self.assertGreater(crashes, 5)
+        self.assertEqual(self.survivor.pando("get", "/kept").stdout, "data")
 
 
 if __name__ == "__main__":

@@ -157,6 +157,10 @@ class Restore(DoctorCase):
         self.spawn(*others)
         self.restore(self.backup)
         self.spawn(first)
+        # No fact shows whether its write was before or after the last restore, so it keeps it.
+        harness.wait_until(lambda: "of the same line" in str(first.http("/readyz?verbose")),
+                           "its stop")
+        self.pando("recover-quorum", "--yes", "--lost=1")
         self.assert_served("saved")
 
     def test_only_one_server_has_the_id_of_an_earlier_restore_in_its_flags(self):

@@ -12,6 +12,7 @@ EXEMPT = {"TreeService/Watch", "TreeService/WatchMany", "SessionService/Open",
 # These need more than a server with an empty tree. They respond as AddMember and Grant do.
 LIKE_ANOTHER = {"ClusterService/PromoteMember", "ClusterService/TransferLeadership",
                 "ClusterService/FinalizeMove", "ClusterService/RecoverQuorum",
+                "ClusterService/FinishSuccessor",
                 "ClusterService/UploadBackup", "ClusterService/Restore",
                 "ClusterService/FollowSuccessor"}
 NODE, QUEUE, SPACE = {"path": "/node"}, {"name": "/queue"}, {"path": "/space"}

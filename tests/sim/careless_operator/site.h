@@ -32,6 +32,7 @@
 #include "model/machine_version.h"
 #include "sim/network.h"
 #include "sim/sim_server.h"
+#include "sim/successions/sim_command.h"
 #include "sim/testing/calls.h"
 
 namespace pando::sim {
@@ -161,8 +162,7 @@ class Site {
     for (const uint64_t id : all) {
       const model::ClusterId own = ClusterOf(id);
       if (!kept) kept = own;
-      const bool is_related = !own || own == kept || model::IsRestoredFrom(own, kept) ||
-                              model::IsRestoredFrom(kept, own);
+      const bool is_related = !own || model::AreRelated(own, kept);
       if (!Runs(id) || !is_related) Wipe(id);
     }
     RestoreOn(all);
@@ -388,54 +388,26 @@ class Site {
     ApplyPartitions();
   }
 
-  bool KnowsNewerEnsemble(uint64_t a, uint64_t b) const {
-    const auto known = [this](uint64_t id) {
-      return ClusterOf(id) ? ClusterOf(id) : hosts_.at(id).flags.cluster;
-    };
-    return known(a) && known(a) != known(b) &&
-           (!known(b) || model::IsOrReplaces(known(a), known(b)));
-  }
-  // This is the choice of clients/cli/ensemble/restore_plan.cc.
-  bool IsBetterFirstServer(uint64_t a, uint64_t b) const {
-    if (KnowsNewerEnsemble(a, b)) return true;
-    if (KnowsNewerEnsemble(b, a)) return false;
-    if (ClusterOf(a) != ClusterOf(b)) return !ClusterOf(b);
-    return hosts_.at(a).volume->replica().raft().last_index() >
-           hosts_.at(b).volume->replica().raft().last_index();
-  }
-
-  // These are the requests of clients/cli/commands/restore.cc.
+  // The operator vouches for the hosts that are out of reach.
   void RestoreOn(const std::vector<uint64_t>& ids) {
-    uint64_t first = ids.front();
-    io::Restore restore{.upload = 1, .additional_members = members_.members};
-    std::map<uint64_t, model::StorageId> planned;
-    std::vector<uint64_t> with_data;
-    for (const uint64_t id : ids) {
-      const SimServer& server = *hosts_.at(id).volume;
-      const model::Revision last = server.replica().raft().last_index();
-      planned[id] = server.storage();
-      if (last) with_data.push_back(id);
-      restore.above = std::max(restore.above, last);
-      if (IsBetterFirstServer(id, first)) first = id;
+    SimCommand::Options options{.backup = backup_, .reachable = [this, ids] {
+                                  std::vector<SimServer*> servers;
+                                  for (const uint64_t id : ids) {
+                                    if (Runs(id)) servers.push_back(hosts_.at(id).volume);
+                                  }
+                                  return servers;
+                                }};
+    for (const auto& [id, host] : hosts_) {
+      if (std::ranges::count(ids, id) == 0) options.lost.insert(static_cast<int64_t>(id));
     }
-    restore.storage = hosts_.at(first).volume->storage();
-    hosts_.at(first).volume->Upload(backup_);
-    if (!Ask(first, {.body = restore})) return Fail("the restore was refused");
-    schedule_.RunFor(std::chrono::seconds(1));
-    cluster_ = ClusterOf(first);
+    const std::shared_ptr<SimCommand> command = SimCommand::Start(&schedule_, std::move(options));
+    while (!command->result()) schedule_.RunFor(std::chrono::milliseconds(100));
+    const absl::StatusOr<uint64_t>& result = *command->result();
+    if (!result.ok())
+      return Fail(absl::StrCat("the restore has failed: ", result.status().message()));
+    cluster_ = model::ClusterId(*result);
     acknowledged_.resize(1);
-    for (const uint64_t id : with_data) {
-      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{planned[id], cluster_}});
-    }
-    for (const uint64_t id : ids) {
-      if (ClusterOf(id) && ClusterOf(id) != cluster_)
-        Ask(id, {.body = io::FollowSuccessor{planned[id], cluster_}});
-    }
-    schedule_.RunFor(std::chrono::seconds(1));
-    for (const uint64_t id : ids) {
-      if (Runs(id)) Ask(id, {.body = io::FollowSuccessor{{}, cluster_}});
-    }
-    schedule_.RunFor(2 * kSettleTime);
+    schedule_.RunFor(kSettleTime);
   }
 
   // Returns true if the request succeeds within a few seconds.

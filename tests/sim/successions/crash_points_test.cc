@@ -68,8 +68,9 @@ class CrashPoints : public testing::TestWithParam<Scene> {
                     if (!crash || number != crash->call) return;
                     *is_reached = true;
                     if (crash->after_ms == 0) return strike(command);
-                    world->After(std::chrono::milliseconds(crash->after_ms),
-                                 [strike, kept = command->shared_from_this()] { strike(kept.get()); });
+                    world->After(
+                        std::chrono::milliseconds(crash->after_ms),
+                        [strike, kept = command->shared_from_this()] { strike(kept.get()); });
                   }});
     world->AwaitCommands();
     world->RunFor(std::chrono::milliseconds(500));

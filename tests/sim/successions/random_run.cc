@@ -177,11 +177,13 @@ void RandomRun::LoseMajority() {
     if (how == 1 && options_.has_id) world_.ReplaceVolume(id, nullptr);
     if (how >= 2) world_.PowerOff(id);
   }
-  if (rng_.Chance(300) && !std::exchange(has_moved_, true)) {
+  const bool moves = rng_.Chance(300) && !std::exchange(has_moved_, true);
+  if (moves) {
     world_.Move(survivor);
     ++totals_.moves;
   }
   world_.RunFor(std::chrono::seconds(4));
+  const bool has_data = bool{world_.server(survivor).cluster()};
   if (!RunCommand({.restores = rng_.Chance(300),
                    .is_cut_off = world_.IsCutOff(survivor),
                    .before_call = rng_.Chance(500) ? DrawMishap() : nullptr}) ||
@@ -190,7 +192,8 @@ void RandomRun::LoseMajority() {
   }
   if (rng_.Chance(500)) world_.WriteAt(survivor);
   if (rng_.Chance(500) && world_.Serves(survivor)) KeepVolume(survivor);
-  if (rng_.Chance(700) || how == 1) return;
+  // An empty server at a new address has no record of the others, so nobody would know an address.
+  if (rng_.Chance(700) || how == 1 || (moves && !has_data)) return;
   world_.RemoveMember(survivor, After(survivor));
   world_.RemoveMember(survivor, After(After(survivor)));
 }

@@ -44,12 +44,9 @@ io::Request RequestOf(const cli::ServerCall& call) {
   return std::visit(
       base::Overloaded{
           [](const v1::RestoreRequest& in) { return Translated<io::Restore>(in); },
-          [](const v1::RecoverQuorumRequest&) { return io::Request{.body = io::RecoverQuorum{}}; },
-          [](const v1::FollowSuccessorRequest& in) {
-            return io::Request{.body = io::FollowSuccessor{model::StorageId(in.storage_id()),
-                                                           model::ClusterId(in.successor_id())}};
-          },
-          [](const v1::FinishSuccessorRequest&) { return io::Request{.body = io::GetStatus{}}; },
+          [](const v1::RecoverQuorumRequest& in) { return Translated<io::RecoverQuorum>(in); },
+          [](const v1::FollowSuccessorRequest& in) { return Translated<io::FollowSuccessor>(in); },
+          [](const v1::FinishSuccessorRequest& in) { return Translated<io::FinishSuccessor>(in); },
       },
       call.request);
 }

@@ -38,9 +38,9 @@ World::World(Options options)
   network_.RouteByAddress();
   const auto error_max = static_cast<uint64_t>(options_.clock_error_max.count());
   for (uint64_t id = 1; id <= kHosts; ++id) {
-    hosts_[id] = {.number = model::ServerId(id),
-                  .clock_error =
-                      base::Duration(rng_.Below(2 * error_max + 1)) - options_.clock_error_max};
+    hosts_[id] = {
+        .number = model::ServerId(id),
+        .clock_error = base::Duration(rng_.Below(2 * error_max + 1)) - options_.clock_error_max};
   }
   KeepWriting();
 }
@@ -187,8 +187,7 @@ bool World::MountOldVolume(const SimServer::Image& image) {
   store::Identity identity;
   CHECK(store::ParseIdentity(io::ReadFile(image.disk->Kill().get(), store::kIdentityFile).value(),
                              &identity));
-  if (identity.cluster == ClusterOf(server(1)) && !foreign_.contains(image.storage))
-    return false;
+  if (identity.cluster == ClusterOf(server(1)) && !foreign_.contains(image.storage)) return false;
   ReplaceVolume(identity.server.value(), &image);
   return true;
 }
@@ -334,8 +333,9 @@ void World::CheckUndisturbed() {
   }
   for (const Volume* const volume : guarded_) {
     const SimServer& one = *volume->server;
-    if (one.stop_reason().empty() && !one.restarting() && one.cluster() == guarded_cluster_)
-      continue;
+    const bool has_stopped = !one.stop_reason().empty() || one.restarting() ||
+                             (one.running() && one.gauges().has_stopped_for_rival);
+    if (!has_stopped && one.cluster() == guarded_cluster_) continue;
     FailInvariant(absl::StrCat("rule 3: server ", one.id().value(),
                                " has left its ensemble, although no command has taken effect. ",
                                one.stop_reason()));

@@ -179,6 +179,11 @@ pub struct RestoreRequest {
     /// The successor's revisions begin above this one.
     #[prost(int64, tag = "5")]
     pub above_revision: i64,
+    /// If set, the successor serves only after FinishSuccessor. If that has not come this long after
+    /// the server's restart, or if the server restarts again, it goes back to its old data. At most an
+    /// hour. 0: the successor is finished as soon as the server has restarted.
+    #[prost(int64, tag = "6")]
+    pub finish_within_ms: i64,
 }
 /// Generated client implementations.
 pub mod cluster_service_client {
@@ -566,8 +571,8 @@ pub mod cluster_service_client {
         /// Makes this server go on without the other voters, after a majority of them have lost their
         /// data. It restarts as the only voter of a restored ensemble, which has a new cluster id and no
         /// sessions. Acknowledged writes that this server lacks are lost.
-        /// Errors: INVALID_ARGUMENT (the server has no data, knows a leader, or reaches an intact
-        /// majority).
+        /// Errors: INVALID_ARGUMENT (the server has no data or another storage id, knows a leader, or
+        /// reaches an intact majority).
         /// Ordering: the response comes before the restart.
         /// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
         pub async fn recover_quorum(
@@ -654,8 +659,9 @@ pub mod cluster_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
-        /// as its only voter, and the other members set their data aside and copy its state. If the backup
-        /// cannot be used, nothing changes, and ServerState.restore_error says why.
+        /// as its only voter, and the other members set their data aside and copy its state. A member that
+        /// has newer writes than this server had only stops serving, until it gets FollowSuccessor. If the
+        /// backup cannot be used, nothing changes, and ServerState.restore_error says why.
         /// Errors: INVALID_ARGUMENT (the server has another storage id).
         /// Ordering: the response comes before the restart.
         /// Retries: safe; fails once it is done.
@@ -681,6 +687,34 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "Restore"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lets the successor serve that a Restore or RecoverQuorum with `finish_within_ms` has built.
+        /// Errors: INVALID_ARGUMENT (the server does not have the data of that successor).
+        /// Ordering: the response comes once the decision is on this server's disk.
+        /// Retries: always safe; it changes nothing on a successor that is finished.
+        pub async fn finish_successor(
+            &mut self,
+            request: impl tonic::IntoRequest<crate::v1::FinishSuccessorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<crate::v1::FinishSuccessorResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FinishSuccessor",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FinishSuccessor"));
             self.inner.unary(req, path, codec).await
         }
         /// Makes this server set its data aside and wait for a successor to call it. This is for a server

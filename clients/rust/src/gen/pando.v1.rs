@@ -457,6 +457,13 @@ pub struct ServerState {
     /// Revision of the last entry in its log, which need not be committed.
     #[prost(int64, tag = "8")]
     pub last_log_revision: i64,
+    /// One of empty, restored, disowned, joining, repairing and member. Not set before version 0.5.0.
+    #[prost(bool, tag = "13")]
+    pub has_unfinished_successor: bool,
+    /// Itself and, while it belongs to no ensemble, the servers that are connected to it or are in its
+    /// --initial-cluster. Each has the role that it would have as a member.
+    #[prost(fixed64, tag = "14")]
+    pub rival_cluster_id: u64,
 }
 /// What an ensemble that began with ZooKeeper's data remembers of that.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -719,6 +726,15 @@ pub struct RecoverQuorumRequest {
     /// Identifies the caller.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<RequestHeader>,
+    /// ServerState.storage_id of the server that is meant. 0: any server.
+    #[prost(fixed64, tag = "2")]
+    pub storage_id: u64,
+    /// The successor's revisions begin above this one.
+    #[prost(int64, tag = "3")]
+    pub above_revision: i64,
+    /// As in RestoreRequest.
+    #[prost(int64, tag = "4")]
+    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -782,11 +798,44 @@ pub struct RestoreRequest {
     /// The successor's revisions begin above this one.
     #[prost(int64, tag = "5")]
     pub above_revision: i64,
+    /// If set, the successor serves only after FinishSuccessor. If that has not come this long after
+    /// the server's restart, or if the server restarts again, it goes back to its old data. At most an
+    /// hour. 0: the successor is finished as soon as the server has restarted.
+    #[prost(int64, tag = "6")]
+    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RestoreResponse {
     /// Its cluster_id is still the old one.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<ResponseHeader>,
+}
+/// Request to let a successor serve. It names the data that the successor replaces.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FinishSuccessorRequest {
+    /// Identifies the caller.
+    #[prost(message, optional, tag = "1")]
+    pub header: ::core::option::Option<RequestHeader>,
+    /// Cluster id of the successor.
+    #[prost(fixed64, tag = "2")]
+    pub successor_id: u64,
+    /// ServerState.last_log_term of the newest log that the caller has seen in the old ensemble. A
+    /// member with a later write does not set its data aside by itself.
+    #[prost(int64, tag = "3")]
+    pub last_log_term: i64,
+    /// ServerState.last_log_revision of that log.
+    #[prost(int64, tag = "4")]
+    pub last_log_revision: i64,
+    /// The data directories that the caller has seen set aside. A server that comes back with one of
+    /// them runs on a copy, and does not set it aside by itself.
+    #[prost(fixed64, repeated, tag = "5")]
+    pub replaced_storage_ids: ::prost::alloc::vec::Vec<u64>,
+}
+/// Confirms that the successor is finished.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FinishSuccessorResponse {
+    /// State of the server that answered.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<ResponseHeader>,
 }
@@ -1413,8 +1462,8 @@ pub mod cluster_service_client {
         /// Makes this server go on without the other voters, after a majority of them have lost their
         /// data. It restarts as the only voter of a restored ensemble, which has a new cluster id and no
         /// sessions. Acknowledged writes that this server lacks are lost.
-        /// Errors: INVALID_ARGUMENT (the server has no data, knows a leader, or reaches an intact
-        /// majority).
+        /// Errors: INVALID_ARGUMENT (the server has no data or another storage id, knows a leader, or
+        /// reaches an intact majority).
         /// Ordering: the response comes before the restart.
         /// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
         pub async fn recover_quorum(
@@ -1501,8 +1550,9 @@ pub mod cluster_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
-        /// as its only voter, and the other members set their data aside and copy its state. If the backup
-        /// cannot be used, nothing changes, and ServerState.restore_error says why.
+        /// as its only voter, and the other members set their data aside and copy its state. A member that
+        /// has newer writes than this server had only stops serving, until it gets FollowSuccessor. If the
+        /// backup cannot be used, nothing changes, and ServerState.restore_error says why.
         /// Errors: INVALID_ARGUMENT (the server has another storage id).
         /// Ordering: the response comes before the restart.
         /// Retries: safe; fails once it is done.
@@ -1528,6 +1578,34 @@ pub mod cluster_service_client {
             let mut req = request.into_request();
             req.extensions_mut()
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "Restore"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Lets the successor serve that a Restore or RecoverQuorum with `finish_within_ms` has built.
+        /// Errors: INVALID_ARGUMENT (the server does not have the data of that successor).
+        /// Ordering: the response comes once the decision is on this server's disk.
+        /// Retries: always safe; it changes nothing on a successor that is finished.
+        pub async fn finish_successor(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FinishSuccessorRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FinishSuccessorResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/pando.v1.ClusterService/FinishSuccessor",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("pando.v1.ClusterService", "FinishSuccessor"));
             self.inner.unary(req, path, codec).await
         }
         /// Makes this server set its data aside and wait for a successor to call it. This is for a server

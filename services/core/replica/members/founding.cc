@@ -30,7 +30,7 @@ void Founding::CheckOwnStorageId() {
   if (founder || ctx_.options.self_repair) OnDataLost("the ensemble");
 }
 
-void Founding::CheckSeated() {
+void Founding::CheckAdmitted() {
   if (ctx_.state.on_worker()) return;
   // The log of a restored ensemble may have no membership entry until its members first change. The
   // membership that Raft started with counts until then.
@@ -45,7 +45,7 @@ void Founding::CheckSeated() {
   if (ctx_.life->has_lost_data()) {
     ctx_.LogEvent("this server has its data and its place in the ensemble back");
   }
-  Advance(lifecycle::Event::kSeated);
+  Advance(lifecycle::Event::kAdmitted);
 }
 
 base::Instant Founding::next_deadline() const {
@@ -94,11 +94,11 @@ bool Founding::CheckCluster() {
 void Founding::CheckFlags(const Recovered& recovered) {
   if (!CheckCluster()) return;
   const model::Membership& members = ctx_.raft.membership();
-  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.standing()); !why.empty()) {
+  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.view()); !why.empty()) {
     return ctx_.Stop(base::ExitStatus::kWrongData, why);
   }
   // An ensemble that has shrunk to one server keeps the list that it was founded with.
-  const bool founded_alone = lifecycle::WasFoundedAlone(ctx_.standing(), recovered.formation,
+  const bool founded_alone = lifecycle::WasFoundedAlone(ctx_.view(), recovered.formation,
                                                         ctx_.state.machine().config_revision());
   const model::Membership& initial = ctx_.options.initial_membership;
   if (founded_alone && members.members.size() == 1 && initial.members.size() > 1) {

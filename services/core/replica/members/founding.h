@@ -55,7 +55,7 @@ class Founding {
   // Lets this server take part in the formation until then.
   void Permit(base::Instant until);
   // Makes this server a member if the applied membership has it in its final role.
-  void CheckSeated();
+  void CheckAdmitted();
   // Called after a snapshot was installed.
   void OnInstalled();
 

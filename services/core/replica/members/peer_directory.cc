@@ -47,7 +47,11 @@ PeerDirectory::PeerDirectory(Context& ctx, std::vector<io::PeerPosition> positio
 
 void PeerDirectory::OnFounded() {
   ctx_.state.UpdateOrigin();
-  hello_term_ = std::max(hello_term_, ctx_.raft.last_term());
+  ReviewLineage();
+}
+
+void PeerDirectory::ReviewLineage() {
+  rivals_.LearnPredecessors();
   update_peers_ = true;
 }
 
@@ -61,13 +65,14 @@ void PeerDirectory::UpdatePeers() {
   hello.start = ctx_.options.start;
   hello.cluster = ctx_.state.cluster();
   hello.origin = ctx_.state.origin().number;
-  hello.term = hello_term_;
+  hello.term = term_at_start_;
   hello.last = ctx_.recovered_last;
   hello.joins =
       ctx_.options.initial_membership.members.empty() && ctx_.raft.membership().members.empty();
   hello.repairs = ctx_.options.self_repair;
   hello.wants_vote = hello.joins && ctx_.options.joins_as_voter;
   hello.self = Self();
+  hello.ensemble = rivals_.Summarize();
 
   std::vector<io::PeerAddress> peers;
   const bool has_no_members = ctx_.KnownMembers().members.empty();
@@ -83,6 +88,11 @@ void PeerDirectory::UpdatePeers() {
   if (has_no_members) {
     for (const std::string& address : ctx_.options.join_addresses) peers.push_back({{}, address});
   }
+  for (std::string& address : lifecycle::AddressesToWarn(*ctx_.lineage, members)) {
+    const auto is_called = [&](const io::PeerAddress& peer) { return peer.address == address; };
+    if (std::ranges::none_of(peers, is_called)) peers.push_back({{}, std::move(address)});
+  }
+  if (ctx_.IsHalted()) peers.clear();
   auto next = std::make_pair(std::move(hello), std::move(peers));
   if (std::exchange(call_again_, false)) {
     ctx_.adapters.peers->SetPeers(next.first, {});
@@ -111,9 +121,12 @@ const std::string& PeerDirectory::AddressOf(const model::Member& member) const {
 }
 
 void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
-  std::string what = absl::StrCat(
-      refused.peer ? absl::StrCat("server ", refused.peer.value()) : "a server of --join",
-      " refuses this one: ", io::RefusalName(refused.refusal), ": ", refused.detail);
+  rivals_.Meet(refused.ensemble);
+  if (ctx_.stopped()) return;
+  const char* const nameless = ctx_.state.cluster() ? "a former member" : "a server of --join";
+  std::string what =
+      absl::StrCat(refused.peer ? absl::StrCat("server ", refused.peer.value()) : nameless,
+                   " refuses this one: ", io::RefusalName(refused.refusal), ": ", refused.detail);
   // This server also connects to non-members that have sent a Hello. Their refusals do not matter.
   const model::Membership& members = ctx_.KnownMembers();
   const bool knows = !refused.peer || refused.peer == ctx_.raft.leader() ||
@@ -132,7 +145,7 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
   }
   if (knows && log_lost) {
     const bool repairs = refused.refusal == io::Refusal::kLogLostRepair &&
-                         ctx_.options.self_repair && !ctx_.standing().IsOnlyVoter();
+                         ctx_.options.self_repair && !ctx_.view().IsOnlyVoter();
     return repairs ? ctx_.Restart(model::Damage{model::DamagedPart::kLog, what})
                    : ctx_.Stop(base::ExitStatus::kWrongData, what);
   }
@@ -146,10 +159,10 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
 
 void PeerDirectory::OnClaim(model::ClusterId cluster) {
   using Claim = lifecycle::Guesses::Claim;
-  const Claim claim = ctx_.guesses.Mutable().OnClaim(ctx_.standing(), cluster);
+  const Claim claim = ctx_.guesses.Mutable().OnClaim(ctx_.view(), cluster);
   if (claim == Claim::kIgnored) return;
   if (claim == Claim::kStore && ctx_.observer.on_claimed) ctx_.observer.on_claimed(cluster);
-  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.standing()); !why.empty()) {
+  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.view()); !why.empty()) {
     return ctx_.Stop(base::ExitStatus::kWrongData, why);
   }
   if (!ctx_.raft.leader()) AskForVouchers();
@@ -175,10 +188,20 @@ void PeerDirectory::AskForVouchers() {
   if (ctx_.guesses.Mutable().TakeOutdatedAnswers()) call_again_ = update_peers_ = true;
 }
 
+bool PeerDirectory::FollowsOtherThan(model::ClusterId cluster) const {
+  if (ctx_.state.cluster() || !cluster) return false;
+  const auto leader = channels_.all().find(ctx_.raft.leader());
+  if (leader == channels_.all().end()) return false;
+  const Channels::Channel& channel = leader->second;
+  return channel.hello.cluster && channel.hello.cluster != cluster &&
+         ctx_.now() < channel.heard + ctx_.silence_max();
+}
+
 bool PeerDirectory::CheckEnsembleOf(const io::PeerHello& caller) {
+  // A server without data listens to one ensemble at a time, or it would mix their terms.
+  if (FollowsOtherThan(caller.cluster)) return false;
   const model::ClusterId own = ctx_.state.cluster();
-  if (own ? !caller.cluster || caller.cluster == own
-          : ctx_.guesses->Accepts(ctx_.standing(), caller))
+  if (own ? !caller.cluster || caller.cluster == own : ctx_.guesses->Accepts(ctx_.view(), caller))
     return true;
   const std::vector<io::ChannelId> ids = channels_.all().at(caller.id).ids;
   for (const io::ChannelId id : ids) {
@@ -197,7 +220,7 @@ bool PeerDirectory::MayInstall(const machine::Machine& snapshot) const {
     const model::Member* self = snapshot.membership().Find(ctx_.options.id);
     const bool lists_self = self != nullptr && self->storage == ctx_.options.storage;
     return cluster == ctx_.state.cluster() &&
-           !IsFoundedAgain(ctx_.standing(), OriginOf(snapshot).number, lists_self);
+           !IsFoundedAgain(ctx_.view(), OriginOf(snapshot).number, lists_self);
   }
   if (!ctx_.raft.term()) return false;
   return !cluster || ctx_.state.origin().is_restored ||
@@ -220,7 +243,7 @@ lifecycle::Caller PeerDirectory::CallerOf(const io::PeerHello& hello) const {
 }
 
 std::optional<Verdict> PeerDirectory::CheckHello(const io::PeerHello& hello) {
-  Verdict verdict = JudgeHello(ctx_.standing(), *ctx_.guesses, CallerOf(hello));
+  Verdict verdict = JudgeHello(ctx_.view(), *ctx_.guesses, CallerOf(hello));
   if (verdict.kind != Verdict::Kind::kAccepted) return verdict;
   if (!ctx_.IsMember(hello) ||
       ctx_.raft.PeerStarted(ctx_.now(), hello.id, hello.start, hello.term, hello.last)) {
@@ -233,7 +256,7 @@ std::optional<Verdict> PeerDirectory::CheckHello(const io::PeerHello& hello) {
 
 bool PeerDirectory::MayReplaceMember(const io::PeerHello& hello) const {
   return ctx_.Supports(model::kSelfRepairVersion) &&
-         WhyNoReplacement(ctx_.standing(), CallerOf(hello)).empty();
+         WhyNoReplacement(ctx_.view(), CallerOf(hello)).empty();
 }
 
 // Chooses the refusal for a caller that lacks entries which its member has acknowledged. The caller
@@ -248,16 +271,23 @@ io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
 
 void PeerDirectory::OnOpened(io::PeerOpened opened) {
   const io::PeerHello& hello = opened.hello;
-  if (hello.id == ctx_.options.id || !hello.id || !hello.storage) return;
-  const Verdict verdict = JudgeHello(ctx_.standing(), *ctx_.guesses, CallerOf(hello));
+  if (!hello.id || !hello.storage) return;
+  const bool is_of_same_line = rivals_.Meet(hello.ensemble);
+  if (ctx_.stopped() || (hello.id == ctx_.options.id && !is_of_same_line)) return;
+  const auto refuse = [&](std::string detail) {
+    ctx_.adapters.peers->RefuseEnsemble(opened.channel, std::move(detail),
+                                        rivals_.SummaryFor(hello.cluster));
+  };
+  if (ctx_.IsHalted()) return refuse(ctx_.NotServing().detail);
+  if (hello.id == ctx_.raft.leader() && FollowsOtherThan(hello.cluster)) {
+    return refuse("this server follows a leader with the caller's id in another ensemble");
+  }
+  const Verdict verdict = JudgeHello(ctx_.view(), *ctx_.guesses, CallerOf(hello));
   switch (verdict.kind) {
-    case Verdict::Kind::kSuccessor:
-      ctx_.Warn(verdict.detail + ", so this server sets its data aside and follows it");
-      if (!ctx_.shutting_down()) ctx_.Restart(model::Superseded{});
-      return;
     case Verdict::Kind::kOtherEnsemble:
-      ctx_.adapters.peers->Refuse(opened.channel, verdict.refusal, verdict.detail);
-      return OnClaim(hello.cluster);
+      refuse(verdict.detail);
+      if (!is_of_same_line) OnClaim(hello.cluster);
+      return;
     case Verdict::Kind::kFoundedAgain:
       if (ctx_.raft.membership().Find(hello.id) != nullptr)
         ctx_.founded_again.Mutable().insert(hello.id);
@@ -308,7 +338,7 @@ void PeerDirectory::OpenChannel(io::PeerOpened opened) {
     return;
   }
   const model::ServerId peer = opened.hello.id;
-  ctx_.guesses.Mutable().OnAccepted(ctx_.standing(), opened.hello);
+  ctx_.guesses.Mutable().OnAccepted(ctx_.view(), opened.hello);
   // A member may not know yet that it was added, and still ask to join. If it is removed later,
   // that Hello must not count as a new request.
   if (ctx_.IsMember(opened.hello)) opened.hello.joins = false;
@@ -420,7 +450,7 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
   if (ctx_.raft.membership().members.empty()) return joiners;
   for (const auto& [id, channel] : channels_.all()) {
     if (ctx_.raft.membership().Find(id) != nullptr ||
-        !AsksToJoin(ctx_.standing(), CallerOf(channel.hello)))
+        !AsksToJoin(ctx_.view(), CallerOf(channel.hello)))
       continue;
     // Whether a joiner can become a voter depends on the machine version, which this server may not
     // know while it is starting.

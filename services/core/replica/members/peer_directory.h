@@ -31,6 +31,7 @@
 #include "replica/members/probation.h"
 #include "replica/members/reports.h"
 #include "replica/members/retired.h"
+#include "replica/members/rivals.h"
 
 namespace pando::replica {
 
@@ -51,10 +52,12 @@ class PeerDirectory {
   void PublishLike(const model::Membership& members);
   // Called when the state has got the ensemble's first command, by itself or in a snapshot.
   void OnFounded();
+  // Called once a second. Keeps the summary of the ensemble in the Hello up to date.
+  void ReviewLineage();
   // After such a change, gives the adapter the new Hello and the servers to connect to.
   void UpdatePeers();
   void OnAnswered(const io::PeerReady& answer) {
-    ctx_.guesses.Mutable().OnAnswered(ctx_.standing(), answer);
+    ctx_.guesses.Mutable().OnAnswered(ctx_.view(), answer);
   }
   void OnRefused(const io::PeerRefused& refused);
 
@@ -112,6 +115,7 @@ class PeerDirectory {
   const io::PeerHello* FindReplacement(const model::Member& member) const;
 
   const Channels& channels() const { return channels_; }
+  Rivals& rivals() { return rivals_; }
   Reports& reports() { return reports_; }
   MemberHealth& health() { return health_; }
   base::Instant next_deadline() const { return std::min(next_review_, reports_.next_deadline()); }
@@ -126,6 +130,9 @@ class PeerDirectory {
   // Called with the ensemble of a caller that was refused for belonging to it. Servers call their
   // members, so that ensemble most likely has one with this server's id and address.
   void OnClaim(model::ClusterId cluster);
+  // Returns true if this server has no ensemble yet, and hears the leader of another than
+  // `cluster`.
+  bool FollowsOtherThan(model::ClusterId cluster) const;
   bool IsInvited(model::ServerId id) const;
   bool MayReplaceMember(const io::PeerHello& hello) const;
   io::Refusal RefusalOfOldCopy(const io::PeerHello& hello) const;
@@ -139,8 +146,8 @@ class PeerDirectory {
   MemberHealth health_{ctx_, channels_};
   Reports reports_{ctx_, channels_, peer_positions_, health_};
   Retired retired_;
-  // This rises when the server gets its data, so that its Hello shows how recent its ensemble is.
-  model::Term hello_term_ = ctx_.raft.term();
+  Rivals rivals_{ctx_, channels_, peer_positions_};
+  const model::Term term_at_start_ = ctx_.raft.term();
   bool publishes_like_others_ = false;
   bool call_again_ = false;  // the next UpdatePeers replaces all outgoing channels
   absl::btree_map<model::ServerId, base::Instant> invited_until_;

@@ -48,6 +48,8 @@ class PeerPositions {
     return nullptr;
   }
 
+  const std::vector<io::PeerPosition>& all() const { return positions_; }
+
   // Forgets servers that are not members any more.
   void Retain(const model::Membership& membership) {
     const size_t erased = std::erase_if(positions_, [&](const io::PeerPosition& known) {

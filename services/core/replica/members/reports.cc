@@ -137,7 +137,9 @@ model::EnsembleStatus::Server Reports::OwnState() const {
           .last_log_revision = ctx_.LastKnown(),
           .known_servers = KnownServers(),
           .start = ctx_.options.start,
-          .restore_error = ctx_.succession_error};
+          .restore_error = ctx_.succession_error,
+          .has_unfinished_successor = *ctx_.is_unfinished,
+          .stopped_for = ctx_.lineage->stopped_for};
 }
 
 model::Reply Reports::Status() const {

@@ -5,9 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "base/host_name.h"
+#include "absl/strings/str_cat.h"
 #include "model/limits.h"
 #include "model/lineage.h"
+#include "model/mutant.h"
 #include "replica/members/upgrade_hold.h"
 
 namespace pando::replica {
@@ -24,19 +25,52 @@ bool FitsLimits(const std::vector<model::Member>& members) {
 
 }  // namespace
 
-void Successions::RecoverQuorum(const Responder& responder) {
-  Order(Plan({}), WhyNoRecovery(), responder);
+void Successions::RecoverQuorum(const io::RecoverQuorum& recover, const Responder& responder) {
+  model::Succession succession = Plan({});
+  succession.above = recover.above;
+  succession.finish_within_ms = recover.finish_within_ms;
+  const bool is_meant = !recover.storage || recover.storage == ctx_.options.storage;
+  Order(std::move(succession), is_meant ? WhyNoRecovery() : kOtherDirectory, responder);
 }
 
 void Successions::Restore(const io::Restore& restore, const Responder& responder) {
   model::Succession succession = Plan(restore.additional_members);
   succession.upload = restore.upload;
-  succession.above = std::max(succession.above, restore.above);
+  succession.above = restore.above;
+  succession.finish_within_ms = restore.finish_within_ms;
   std::string_view obstacle;
   if (!FitsLimits(succession.members.members))
     obstacle = "the ensemble would have too many members or voters";
   if (restore.storage != ctx_.options.storage) obstacle = kOtherDirectory;
   Order(std::move(succession), obstacle, responder);
+}
+
+void Successions::Finish(const io::FinishSuccessor& finish, const Responder& responder) {
+  if (finish.successor != ctx_.state.cluster())
+    return Refuse("this server does not have the data of that successor", responder);
+  if (unfinished_) {
+    if (const absl::Status stored = FinishSuccessor(finish); !stored.ok())
+      return Refuse(absl::StrCat("cannot finish the successor: ", stored.message()), responder);
+  }
+  ctx_.Answer(responder, {}, {.revision = ctx_.state.applied()});
+}
+
+absl::Status Successions::FinishSuccessor(const io::FinishSuccessor& finish) {
+  std::vector<model::Predecessor> predecessors = unfinished_->predecessors;
+  if (!predecessors.empty()) {
+    model::Predecessor& replaced = predecessors.front();
+    replaced.given_up = std::max(replaced.given_up, finish.last_log);
+    for (model::Member& member : replaced.members.members) {
+      if (std::ranges::count(finish.replaced, member.storage) == 0) continue;
+      member.storage = {};
+      member.peer_address.clear();
+    }
+  }
+  PANDO_RETURN_IF_ERROR(peers_.rivals().Finish(std::move(predecessors)));
+  unfinished_.reset();
+  peers_.Invalidate();
+  ctx_.LogEvent("the command has finished the successor, and this server is its only voter");
+  return absl::OkStatus();
 }
 
 void Successions::Follow(const io::FollowSuccessor& follow, const Responder& responder) {
@@ -55,21 +89,44 @@ void Successions::Follow(const io::FollowSuccessor& follow, const Responder& res
 void Successions::Order(model::RestartCause cause, std::string_view obstacle,
                         const Responder& responder) {
   if (due_ != base::kNever) obstacle = "this server is about to restart for an earlier command";
-  if (!obstacle.empty()) {
-    return ctx_.Refuse(
-        responder, {.reason = model::Reason::kInvalidArgument, .detail = std::string(obstacle)});
-  }
+  if (unfinished_) obstacle = "this server waits for an earlier command to finish its successor";
+  if (!obstacle.empty()) return Refuse(obstacle, responder);
   cause_ = std::move(cause);
   due_ = ctx_.now() + kTimeForRecoveryReply;
   ctx_.Answer(responder, {}, {.revision = ctx_.state.applied()});
 }
 
+void Successions::Refuse(std::string_view obstacle, const Responder& responder) {
+  ctx_.Refuse(responder,
+              {.reason = model::Reason::kInvalidArgument, .detail = std::string(obstacle)});
+}
+
+base::Instant Successions::next_deadline() const {
+  if (ctx_.shutting_down()) return base::kNever;
+  if (!unfinished_) return due_;
+  return ctx_.started + std::chrono::milliseconds(unfinished_->finish_within_ms);
+}
+
 void Successions::Tick() {
-  if (ctx_.now() >= next_deadline()) ctx_.Restart(cause_);
+  if (ctx_.now() < next_deadline()) return;
+  if (unfinished_) {
+    const bool needs_command =
+        unfinished_->finish_within_ms != 0 && !Is(model::Mutant::kUnfinishedCounts);
+    if (!needs_command && FinishSuccessor({}).ok()) return;
+    return ctx_.Restart(model::Reload{"no command has finished the successor in time"});
+  }
+  // This server may have come further since the order.
+  if (auto* succession = std::get_if<model::Succession>(&cause_)) {
+    succession->above = std::max(succession->above, ctx_.LastKnown());
+    succession->term = ctx_.raft.term();
+    succession->predecessors = peers_.rivals().PredecessorsOfSuccessor();
+  }
+  ctx_.Restart(cause_);
 }
 
 std::string_view Successions::WhyNoRecovery() const {
   if (!ctx_.state.cluster()) return "this server has no data to go on with";
+  if (ctx_.lineage->stopped_for) return {};
   if (ctx_.serving->state() != Serving::State::kNoLeader) {
     return "this server has a leader, or has not been without one for long enough";
   }
@@ -86,8 +143,9 @@ std::string_view Successions::WhyNoRecovery() const {
 
 model::Succession Successions::Plan(const std::vector<model::Member>& additional_members) const {
   using Role = model::Member::Role;
-  model::Succession plan{
-      .members = ctx_.raft.membership(), .above = ctx_.LastKnown(), .term = ctx_.raft.term()};
+  model::Succession plan{.members = ctx_.raft.membership(),
+                         .configured = ctx_.options.cluster,
+                         .random = ctx_.rng.Next()};
   std::vector<model::Member>& members = plan.members.members;
   for (const model::Member& one : additional_members) {
     if (std::ranges::count(members, one.id, &model::Member::id) == 0) members.push_back(one);
@@ -100,16 +158,7 @@ model::Succession Successions::Plan(const std::vector<model::Member>& additional
   }
   members.emplace_back(ctx_.options.self).role = Role::kVoter;
   std::ranges::sort(members, {}, &model::Member::id);
-  if (ctx_.state.cluster()) {
-    ApplyUpgradeHold(ctx_, &plan.members);
-    // A server at another address may run on a copy, to rehearse. It begins a line of its own, for
-    // which no server of the original gives up its data.
-    const model::Member* own = ctx_.raft.membership().Find(ctx_.options.id);
-    const bool is_in_place =
-        own != nullptr && base::SameAddress(own->peer_address, ctx_.options.self.peer_address);
-    plan.origin = model::OriginOfSuccessor(
-        ctx_.state.cluster(), is_in_place ? ctx_.state.origin().of_restore() : ctx_.rng.Next());
-  }
+  if (ctx_.state.cluster()) ApplyUpgradeHold(ctx_, &plan.members);
   return plan;
 }
 

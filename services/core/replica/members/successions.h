@@ -1,7 +1,10 @@
-// Successions carries out the commands that replace an ensemble by a successor: `pando restore`,
-// with a backup, and `pando recover-quorum`, with this server's own data. This server restarts as
-// the successor's only voter. The other members come back as learners, and those that still have
-// the old data set it aside when the successor calls them (lifecycle/hello.h).
+// Successions carries out this server's part of the commands that replace an ensemble by a
+// successor: `pando restore`, with a backup, and `pando recover-quorum`, with this server's own
+// data. docs/protocols.md has the whole protocol.
+//
+//   Restore or RecoverQuorum ──restart──► unfinished ── Finish ──► only voter of the successor
+//                                             │
+//                                             └── no Finish in time, or any restart ──► old data
 //
 // This server cannot know whether a silent voter has lost its data. That is the operator's
 // decision. It refuses a recovery only if it can see that the ensemble does not need it.
@@ -12,7 +15,9 @@
 #ifndef PANDO_REPLICA_MEMBERS_SUCCESSIONS_H_
 #define PANDO_REPLICA_MEMBERS_SUCCESSIONS_H_
 
+#include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/time.h"
@@ -27,23 +32,30 @@ namespace pando::replica {
 
 class Successions {
  public:
-  Successions(Context& ctx, PeerDirectory& peers) : ctx_(ctx), peers_(peers) {}
+  // `unfinished` is as in Recovered.
+  Successions(Context& ctx, PeerDirectory& peers, std::optional<model::Succession> unfinished)
+      : ctx_(ctx), peers_(peers), unfinished_(std::move(unfinished)) {}
 
-  void RecoverQuorum(const Responder& responder);
+  void RecoverQuorum(const io::RecoverQuorum& recover, const Responder& responder);
   void Restore(const io::Restore& restore, const Responder& responder);
+  void Finish(const io::FinishSuccessor& finish, const Responder& responder);
   void Follow(const io::FollowSuccessor& follow, const Responder& responder);
-  // Hands over to the driver once the reply has had time to leave.
+  // Restarts the server once the reply has had time to leave, or once no Finish has come in time.
   void Tick();
-  base::Instant next_deadline() const { return ctx_.shutting_down() ? base::kNever : due_; }
+  base::Instant next_deadline() const;
 
  private:
   // Refuses the command with `obstacle`, unless that is empty.
   void Order(model::RestartCause cause, std::string_view obstacle, const Responder& responder);
+  void Refuse(std::string_view obstacle, const Responder& responder);
   std::string_view WhyNoRecovery() const;
   model::Succession Plan(const std::vector<model::Member>& additional_members) const;
+  absl::Status FinishSuccessor(const io::FinishSuccessor& finish);
 
   Context& ctx_;
   PeerDirectory& peers_;
+  // This is set while this server waits for a command to finish the successor that it has built.
+  std::optional<model::Succession> unfinished_;
   model::RestartCause cause_;
   base::Instant due_ = base::kNever;
 };

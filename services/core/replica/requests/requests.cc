@@ -148,8 +148,10 @@ void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arr
     administration_.members.Add(std::move(*administer), request.deadline, std::move(responder));
   } else if (std::holds_alternative<io::Bootstrap>(request.body)) {
     administration_.bootstrap.Add(request.deadline, std::move(responder));
-  } else if (std::holds_alternative<io::RecoverQuorum>(request.body)) {
-    administration_.successions.RecoverQuorum(responder);
+  } else if (const auto* recover = std::get_if<io::RecoverQuorum>(&request.body)) {
+    administration_.successions.RecoverQuorum(*recover, responder);
+  } else if (const auto* finish = std::get_if<io::FinishSuccessor>(&request.body)) {
+    administration_.successions.Finish(*finish, responder);
   } else if (const auto* restore = std::get_if<io::Restore>(&request.body)) {
     administration_.successions.Restore(*restore, responder);
   } else if (const auto* follow = std::get_if<io::FollowSuccessor>(&request.body)) {

@@ -29,6 +29,10 @@ struct RecordingPeers : io::Peers {
   void Refuse(io::ChannelId channel, io::Refusal refusal, std::string) override {
     refused.emplace_back(channel, refusal);
   }
+  void RefuseEnsemble(io::ChannelId channel, std::string,
+                      std::shared_ptr<const model::EnsembleSummary>) override {
+    refused.emplace_back(channel, io::Refusal::kWrongCluster);
+  }
   std::shared_ptr<io::ScanSink> SendSnapshot(model::ServerId) override { return nullptr; }
 
   std::vector<io::PeerAddress> wanted;

@@ -56,9 +56,12 @@ model::Error Bootstrap(UnaryCall* call, const v1::BootstrapRequest&, v1::Bootstr
   return ForwardToCluster(call, {.deadline = call->deadline(), .body = io::Bootstrap{}}, out);
 }
 
-model::Error RecoverQuorum(UnaryCall* call, const v1::RecoverQuorumRequest&,
-                           v1::RecoverQuorumResponse*) {
-  return call->Forward({.deadline = call->deadline(), .body = io::RecoverQuorum{}});
+// Serves one of the steps of a restore or a recovery, which this server executes itself.
+template <class Body, class In, class Out>
+model::Error TakeSuccessionStep(UnaryCall* call, const In& in, Out*) {
+  Body body;
+  PANDO_RETURN_IF_INVALID(FromProto(in, &body));
+  return call->Forward({.deadline = call->deadline(), .body = std::move(body)});
 }
 
 model::Error UploadBackup(UnaryCall* call, const v1::UploadBackupRequest& in,
@@ -73,20 +76,6 @@ model::Error UploadBackup(UnaryCall* call, const v1::UploadBackupRequest& in,
   return {.reason = absl::IsResourceExhausted(stored) ? model::Reason::kNoSpace
                                                       : model::Reason::kInvalidArgument,
           .detail = static_cast<std::string>(stored.message())};
-}
-
-model::Error Restore(UnaryCall* call, const v1::RestoreRequest& in, v1::RestoreResponse*) {
-  io::Restore restore;
-  PANDO_RETURN_IF_INVALID(FromProto(in, &restore));
-  return call->Forward({.deadline = call->deadline(), .body = std::move(restore)});
-}
-
-model::Error FollowSuccessor(UnaryCall* call, const v1::FollowSuccessorRequest& in,
-                             v1::FollowSuccessorResponse*) {
-  if (in.successor_id() == 0) return InvalidArgument("successor_id must be set");
-  const io::FollowSuccessor follow{model::StorageId(in.storage_id()),
-                                   model::ClusterId(in.successor_id())};
-  return call->Forward({.deadline = call->deadline(), .body = follow});
 }
 
 }  // namespace
@@ -106,11 +95,19 @@ void AddClusterService(ServerState* server) {
   AddUnary(server, MethodOf("ClusterService/Digest"), GetDigest);
   AddUnary(server, MethodOf("ClusterService/FinalizeMove"), FinalizeMove);
   AddUnary(server, MethodOf("ClusterService/Bootstrap"), Bootstrap);
-  AddUnary(server, MethodOf("ClusterService/RecoverQuorum"), RecoverQuorum);
+  AddUnary(
+      server, MethodOf("ClusterService/RecoverQuorum"),
+      &TakeSuccessionStep<io::RecoverQuorum, v1::RecoverQuorumRequest, v1::RecoverQuorumResponse>);
   AddUnary(server, MethodOf("ClusterService/FinalizeUpgrade"), FinalizeUpgrade);
   AddUnary(server, MethodOf("ClusterService/UploadBackup"), UploadBackup);
-  AddUnary(server, MethodOf("ClusterService/Restore"), Restore);
-  AddUnary(server, MethodOf("ClusterService/FollowSuccessor"), FollowSuccessor);
+  AddUnary(server, MethodOf("ClusterService/Restore"),
+           &TakeSuccessionStep<io::Restore, v1::RestoreRequest, v1::RestoreResponse>);
+  AddUnary(server, MethodOf("ClusterService/FinishSuccessor"),
+           &TakeSuccessionStep<io::FinishSuccessor, v1::FinishSuccessorRequest,
+                               v1::FinishSuccessorResponse>);
+  AddUnary(server, MethodOf("ClusterService/FollowSuccessor"),
+           &TakeSuccessionStep<io::FollowSuccessor, v1::FollowSuccessorRequest,
+                               v1::FollowSuccessorResponse>);
   AddUnary(server, MethodOf("ClusterService/DescribeServer"), DescribeServer);
   AddUnary(server, MethodOf("ClusterService/Withdraw"), Withdraw);
 }

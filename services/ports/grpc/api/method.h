@@ -92,6 +92,7 @@ inline constexpr Method kMethods[] = {
     {"ClusterService/FinalizeUpgrade", Access::kAdmin},
     {"ClusterService/UploadBackup", Access::kAdmin},
     {"ClusterService/Restore", Access::kAdmin},
+    {"ClusterService/FinishSuccessor", Access::kAdmin},
     {"ClusterService/FollowSuccessor", Access::kAdmin},
     {"ClusterService/DescribeServer", Access::kAdmin},
     {"ClusterService/Withdraw", Access::kAdmin},

@@ -34,6 +34,20 @@ Error CheckAddress(const char* field, const std::string& address) {
   return InvalidArgument(absl::StrCat("addresses.", field, " is not HOST:PORT"));
 }
 
+// Reads the fields that RestoreRequest and RecoverQuorumRequest have in common.
+template <class In, class Out>
+Error ParseOrder(const In& in, Out* out) {
+  constexpr uint64_t kFinishWithinMsMax = 3'600'000;
+  out->storage = model::StorageId(in.storage_id());
+  out->above = model::Revision(static_cast<uint64_t>(in.above_revision()));
+  out->finish_within_ms = static_cast<uint64_t>(in.finish_within_ms());
+  if (out->above.value() > model::kRestoreRevisionMax)
+    return InvalidArgument("above_revision must be from 0 to 2^62");
+  if (out->finish_within_ms > kFinishWithinMsMax)
+    return InvalidArgument("finish_within_ms must be from 0 to 3600000");
+  return {};
+}
+
 // --- Responses --------------------------------------------------------------------------------
 
 template <class Of>  // model::Member or model::EnsembleStatus::Member
@@ -81,6 +95,8 @@ void WriteServerState(const model::EnsembleStatus::Server& in, v1::ServerState* 
   WriteMembers(in.known_servers, out->mutable_known_servers());
   out->set_start_id(in.start.value());
   out->set_restore_error(in.restore_error);
+  out->set_has_unfinished_successor(in.has_unfinished_successor);
+  out->set_rival_cluster_id(in.stopped_for.value());
 }
 
 }  // namespace
@@ -111,17 +127,13 @@ model::Error FromProto(const v1::AddMemberRequest& in, io::AdminOperation* out) 
 }
 
 model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out) {
-  const auto above = static_cast<uint64_t>(in.above_revision());
   if (in.upload_id() == 0) return InvalidArgument("upload_id must be set");
-  if (above > model::kRestoreRevisionMax)
-    return InvalidArgument("above_revision must be from 0 to 2^62");
+  PANDO_RETURN_IF_INVALID(ParseOrder(in, out));
   if (static_cast<size_t>(in.additional_members_size()) > model::kMembersMax) {
     return InvalidArgument(
         absl::StrCat("an ensemble has at most ", model::kMembersMax, " members"));
   }
-  *out = {.storage = model::StorageId(in.storage_id()),
-          .upload = in.upload_id(),
-          .above = model::Revision(above)};
+  out->upload = in.upload_id();
   for (const v1::Member& member : in.additional_members()) {
     v1::AddMemberRequest add;
     add.set_id(member.id());
@@ -131,6 +143,31 @@ model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out) {
     PANDO_RETURN_IF_INVALID(FromProto(add, &parsed));
     out->additional_members.push_back(std::get<io::AddMember>(parsed).member);
   }
+  return {};
+}
+
+model::Error FromProto(const v1::RecoverQuorumRequest& in, io::RecoverQuorum* out) {
+  return ParseOrder(in, out);
+}
+
+model::Error FromProto(const v1::FinishSuccessorRequest& in, io::FinishSuccessor* out) {
+  if (in.successor_id() == 0) return InvalidArgument("successor_id must be set");
+  if (in.last_log_term() < 0 || in.last_log_revision() < 0)
+    return InvalidArgument("last_log_term and last_log_revision must not be negative");
+  if (static_cast<size_t>(in.replaced_storage_ids_size()) > model::kMembersMax) {
+    return InvalidArgument(
+        absl::StrCat("an ensemble has at most ", model::kMembersMax, " members"));
+  }
+  *out = {.successor = model::ClusterId(in.successor_id()),
+          .last_log = {model::Term(static_cast<uint64_t>(in.last_log_term())),
+                       model::Revision(static_cast<uint64_t>(in.last_log_revision()))}};
+  for (const uint64_t storage : in.replaced_storage_ids()) out->replaced.emplace_back(storage);
+  return {};
+}
+
+model::Error FromProto(const v1::FollowSuccessorRequest& in, io::FollowSuccessor* out) {
+  if (in.successor_id() == 0) return InvalidArgument("successor_id must be set");
+  *out = {model::StorageId(in.storage_id()), model::ClusterId(in.successor_id())};
   return {};
 }
 

@@ -9,9 +9,16 @@
 
 namespace pando::api {
 
+// These convert the steps of a restore or a recovery.
+[[nodiscard]] model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out);
+[[nodiscard]] model::Error FromProto(const v1::RecoverQuorumRequest& in, io::RecoverQuorum* out);
+[[nodiscard]] model::Error FromProto(const v1::FinishSuccessorRequest& in,
+                                     io::FinishSuccessor* out);
+[[nodiscard]] model::Error FromProto(const v1::FollowSuccessorRequest& in,
+                                     io::FollowSuccessor* out);
+
 // Converts operations for the leader. Rejects impossible ids and malformed addresses; the leader
 // checks what depends on the membership.
-[[nodiscard]] model::Error FromProto(const v1::RestoreRequest& in, io::Restore* out);
 [[nodiscard]] model::Error FromProto(const v1::AddMemberRequest& in, io::AdminOperation* out);
 [[nodiscard]] model::Error FromProto(const v1::PromoteMemberRequest& in, io::AdminOperation* out);
 [[nodiscard]] model::Error FromProto(const v1::RemoveMemberRequest& in, io::AdminOperation* out);

@@ -35,6 +35,9 @@ void CollectStatus(const Status& status, Exposition* out) {
   gauge("pando_store_lag_revisions", "Revisions applied but not yet stored in LevelDB",
         std::max(server.applied, server.stored).value() - server.stored.value());
   gauge("pando_raft_leader_id", "Id of the current leader; 0 if unknown", server.leader.value());
+  gauge("pando_stopped_for_rival",
+        "1 if this server has stopped serving because it has met another ensemble of its line",
+        server.has_stopped_for_rival);
   gauge("pando_raft_term", "Current Raft term; increases with every election", server.term.value());
   gauge("pando_raft_committed_revision", "Newest revision on the disks of a majority",
         server.committed.value());

@@ -502,9 +502,14 @@ type ServerState struct {
 	// Differs after each restart.
 	StartId uint64 `protobuf:"fixed64,11,opt,name=start_id,json=startId,proto3" json:"start_id,omitempty"`
 	// Why the Restore or RecoverQuorum has failed for which it has last restarted.
-	RestoreError  string `protobuf:"bytes,12,opt,name=restore_error,json=restoreError,proto3" json:"restore_error,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RestoreError string `protobuf:"bytes,12,opt,name=restore_error,json=restoreError,proto3" json:"restore_error,omitempty"`
+	// Whether it has built a successor, and waits for FinishSuccessor.
+	HasUnfinishedSuccessor bool `protobuf:"varint,13,opt,name=has_unfinished_successor,json=hasUnfinishedSuccessor,proto3" json:"has_unfinished_successor,omitempty"`
+	// Id of the ensemble for which it has stopped serving. It keeps its data until an operator decides
+	// between the two. 0: it has not stopped for another ensemble.
+	RivalClusterId uint64 `protobuf:"fixed64,14,opt,name=rival_cluster_id,json=rivalClusterId,proto3" json:"rival_cluster_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ServerState) Reset() {
@@ -619,6 +624,20 @@ func (x *ServerState) GetRestoreError() string {
 		return x.RestoreError
 	}
 	return ""
+}
+
+func (x *ServerState) GetHasUnfinishedSuccessor() bool {
+	if x != nil {
+		return x.HasUnfinishedSuccessor
+	}
+	return false
+}
+
+func (x *ServerState) GetRivalClusterId() uint64 {
+	if x != nil {
+		return x.RivalClusterId
+	}
+	return 0
 }
 
 // What an ensemble that began with ZooKeeper's data remembers of that.
@@ -1958,9 +1977,15 @@ func (x *BootstrapResponse) GetMembers() []*Member {
 type RecoverQuorumRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the caller.
-	Header        *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// ServerState.storage_id of the server that is meant. 0: any server.
+	StorageId uint64 `protobuf:"fixed64,2,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
+	// The successor's revisions begin above this one.
+	AboveRevision int64 `protobuf:"varint,3,opt,name=above_revision,json=aboveRevision,proto3" json:"above_revision,omitempty"`
+	// As in RestoreRequest.
+	FinishWithinMs int64 `protobuf:"varint,4,opt,name=finish_within_ms,json=finishWithinMs,proto3" json:"finish_within_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RecoverQuorumRequest) Reset() {
@@ -1998,6 +2023,27 @@ func (x *RecoverQuorumRequest) GetHeader() *RequestHeader {
 		return x.Header
 	}
 	return nil
+}
+
+func (x *RecoverQuorumRequest) GetStorageId() uint64 {
+	if x != nil {
+		return x.StorageId
+	}
+	return 0
+}
+
+func (x *RecoverQuorumRequest) GetAboveRevision() int64 {
+	if x != nil {
+		return x.AboveRevision
+	}
+	return 0
+}
+
+func (x *RecoverQuorumRequest) GetFinishWithinMs() int64 {
+	if x != nil {
+		return x.FinishWithinMs
+	}
+	return 0
 }
 
 // Confirms that the server is about to restart.
@@ -2270,8 +2316,12 @@ type RestoreRequest struct {
 	AdditionalMembers []*Member `protobuf:"bytes,4,rep,name=additional_members,json=additionalMembers,proto3" json:"additional_members,omitempty"`
 	// The successor's revisions begin above this one.
 	AboveRevision int64 `protobuf:"varint,5,opt,name=above_revision,json=aboveRevision,proto3" json:"above_revision,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// If set, the successor serves only after FinishSuccessor. If that has not come this long after
+	// the server's restart, or if the server restarts again, it goes back to its old data. At most an
+	// hour. 0: the successor is finished as soon as the server has restarted.
+	FinishWithinMs int64 `protobuf:"varint,6,opt,name=finish_within_ms,json=finishWithinMs,proto3" json:"finish_within_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *RestoreRequest) Reset() {
@@ -2339,6 +2389,13 @@ func (x *RestoreRequest) GetAboveRevision() int64 {
 	return 0
 }
 
+func (x *RestoreRequest) GetFinishWithinMs() int64 {
+	if x != nil {
+		return x.FinishWithinMs
+	}
+	return 0
+}
+
 // Confirms that the server is about to restart.
 type RestoreResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2385,6 +2442,136 @@ func (x *RestoreResponse) GetHeader() *ResponseHeader {
 	return nil
 }
 
+// Request to let a successor serve. It names the data that the successor replaces.
+type FinishSuccessorRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the caller.
+	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	// Cluster id of the successor.
+	SuccessorId uint64 `protobuf:"fixed64,2,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	// ServerState.last_log_term of the newest log that the caller has seen in the old ensemble. A
+	// member with a later write does not set its data aside by itself.
+	LastLogTerm int64 `protobuf:"varint,3,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
+	// ServerState.last_log_revision of that log.
+	LastLogRevision int64 `protobuf:"varint,4,opt,name=last_log_revision,json=lastLogRevision,proto3" json:"last_log_revision,omitempty"`
+	// The data directories that the caller has seen set aside. A server that comes back with one of
+	// them runs on a copy, and does not set it aside by itself.
+	ReplacedStorageIds []uint64 `protobuf:"fixed64,5,rep,packed,name=replaced_storage_ids,json=replacedStorageIds,proto3" json:"replaced_storage_ids,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
+}
+
+func (x *FinishSuccessorRequest) Reset() {
+	*x = FinishSuccessorRequest{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishSuccessorRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishSuccessorRequest) ProtoMessage() {}
+
+func (x *FinishSuccessorRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishSuccessorRequest.ProtoReflect.Descriptor instead.
+func (*FinishSuccessorRequest) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *FinishSuccessorRequest) GetHeader() *RequestHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
+func (x *FinishSuccessorRequest) GetSuccessorId() uint64 {
+	if x != nil {
+		return x.SuccessorId
+	}
+	return 0
+}
+
+func (x *FinishSuccessorRequest) GetLastLogTerm() int64 {
+	if x != nil {
+		return x.LastLogTerm
+	}
+	return 0
+}
+
+func (x *FinishSuccessorRequest) GetLastLogRevision() int64 {
+	if x != nil {
+		return x.LastLogRevision
+	}
+	return 0
+}
+
+func (x *FinishSuccessorRequest) GetReplacedStorageIds() []uint64 {
+	if x != nil {
+		return x.ReplacedStorageIds
+	}
+	return nil
+}
+
+// Confirms that the successor is finished.
+type FinishSuccessorResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// State of the server that answered.
+	Header        *ResponseHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FinishSuccessorResponse) Reset() {
+	*x = FinishSuccessorResponse{}
+	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FinishSuccessorResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FinishSuccessorResponse) ProtoMessage() {}
+
+func (x *FinishSuccessorResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FinishSuccessorResponse.ProtoReflect.Descriptor instead.
+func (*FinishSuccessorResponse) Descriptor() ([]byte, []int) {
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *FinishSuccessorResponse) GetHeader() *ResponseHeader {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
 // Request to set a server's data aside.
 type FollowSuccessorRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2401,7 +2588,7 @@ type FollowSuccessorRequest struct {
 
 func (x *FollowSuccessorRequest) Reset() {
 	*x = FollowSuccessorRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	mi := &file_pando_v1_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2413,7 +2600,7 @@ func (x *FollowSuccessorRequest) String() string {
 func (*FollowSuccessorRequest) ProtoMessage() {}
 
 func (x *FollowSuccessorRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[34]
+	mi := &file_pando_v1_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2426,7 +2613,7 @@ func (x *FollowSuccessorRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSuccessorRequest.ProtoReflect.Descriptor instead.
 func (*FollowSuccessorRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{34}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FollowSuccessorRequest) GetHeader() *RequestHeader {
@@ -2461,7 +2648,7 @@ type FollowSuccessorResponse struct {
 
 func (x *FollowSuccessorResponse) Reset() {
 	*x = FollowSuccessorResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	mi := &file_pando_v1_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2473,7 +2660,7 @@ func (x *FollowSuccessorResponse) String() string {
 func (*FollowSuccessorResponse) ProtoMessage() {}
 
 func (x *FollowSuccessorResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[35]
+	mi := &file_pando_v1_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2486,7 +2673,7 @@ func (x *FollowSuccessorResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowSuccessorResponse.ProtoReflect.Descriptor instead.
 func (*FollowSuccessorResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{35}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *FollowSuccessorResponse) GetHeader() *ResponseHeader {
@@ -2513,7 +2700,7 @@ type Withdrawal struct {
 
 func (x *Withdrawal) Reset() {
 	*x = Withdrawal{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[36]
+	mi := &file_pando_v1_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2525,7 +2712,7 @@ func (x *Withdrawal) String() string {
 func (*Withdrawal) ProtoMessage() {}
 
 func (x *Withdrawal) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[36]
+	mi := &file_pando_v1_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2538,7 +2725,7 @@ func (x *Withdrawal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Withdrawal.ProtoReflect.Descriptor instead.
 func (*Withdrawal) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{36}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Withdrawal) GetIdentity() *Identity {
@@ -2575,7 +2762,7 @@ type WithdrawRequest struct {
 
 func (x *WithdrawRequest) Reset() {
 	*x = WithdrawRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[37]
+	mi := &file_pando_v1_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2587,7 +2774,7 @@ func (x *WithdrawRequest) String() string {
 func (*WithdrawRequest) ProtoMessage() {}
 
 func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[37]
+	mi := &file_pando_v1_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2600,7 +2787,7 @@ func (x *WithdrawRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawRequest.ProtoReflect.Descriptor instead.
 func (*WithdrawRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{37}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *WithdrawRequest) GetHeader() *RequestHeader {
@@ -2628,7 +2815,7 @@ type WithdrawResponse struct {
 
 func (x *WithdrawResponse) Reset() {
 	*x = WithdrawResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[38]
+	mi := &file_pando_v1_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2640,7 +2827,7 @@ func (x *WithdrawResponse) String() string {
 func (*WithdrawResponse) ProtoMessage() {}
 
 func (x *WithdrawResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[38]
+	mi := &file_pando_v1_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2653,7 +2840,7 @@ func (x *WithdrawResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WithdrawResponse.ProtoReflect.Descriptor instead.
 func (*WithdrawResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{38}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *WithdrawResponse) GetHeader() *ResponseHeader {
@@ -2684,7 +2871,7 @@ type ClientCertificate struct {
 
 func (x *ClientCertificate) Reset() {
 	*x = ClientCertificate{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[39]
+	mi := &file_pando_v1_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2696,7 +2883,7 @@ func (x *ClientCertificate) String() string {
 func (*ClientCertificate) ProtoMessage() {}
 
 func (x *ClientCertificate) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[39]
+	mi := &file_pando_v1_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2709,7 +2896,7 @@ func (x *ClientCertificate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClientCertificate.ProtoReflect.Descriptor instead.
 func (*ClientCertificate) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{39}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ClientCertificate) GetSubject() string {
@@ -2765,7 +2952,7 @@ type DescribeServerRequest struct {
 
 func (x *DescribeServerRequest) Reset() {
 	*x = DescribeServerRequest{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[40]
+	mi := &file_pando_v1_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2777,7 +2964,7 @@ func (x *DescribeServerRequest) String() string {
 func (*DescribeServerRequest) ProtoMessage() {}
 
 func (x *DescribeServerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[40]
+	mi := &file_pando_v1_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2790,7 +2977,7 @@ func (x *DescribeServerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeServerRequest.ProtoReflect.Descriptor instead.
 func (*DescribeServerRequest) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{40}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *DescribeServerRequest) GetHeader() *RequestHeader {
@@ -2826,7 +3013,7 @@ type DescribeServerResponse struct {
 
 func (x *DescribeServerResponse) Reset() {
 	*x = DescribeServerResponse{}
-	mi := &file_pando_v1_cluster_proto_msgTypes[41]
+	mi := &file_pando_v1_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2838,7 +3025,7 @@ func (x *DescribeServerResponse) String() string {
 func (*DescribeServerResponse) ProtoMessage() {}
 
 func (x *DescribeServerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_pando_v1_cluster_proto_msgTypes[41]
+	mi := &file_pando_v1_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2851,7 +3038,7 @@ func (x *DescribeServerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeServerResponse.ProtoReflect.Descriptor instead.
 func (*DescribeServerResponse) Descriptor() ([]byte, []int) {
-	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{41}
+	return file_pando_v1_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *DescribeServerResponse) GetHeader() *ResponseHeader {
@@ -2936,7 +3123,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06health\x18\n" +
 	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\x12\x1b\n" +
 	"\tlost_data\x18\v \x01(\bR\blostData\x12&\n" +
-	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\xb4\x03\n" +
+	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\x98\x04\n" +
 	"\vServerState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -2952,7 +3139,9 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\rknown_servers\x18\n" +
 	" \x03(\v2\x10.pando.v1.MemberR\fknownServers\x12\x19\n" +
 	"\bstart_id\x18\v \x01(\x06R\astartId\x12#\n" +
-	"\rrestore_error\x18\f \x01(\tR\frestoreError\"u\n" +
+	"\rrestore_error\x18\f \x01(\tR\frestoreError\x128\n" +
+	"\x18has_unfinished_successor\x18\r \x01(\bR\x16hasUnfinishedSuccessor\x12(\n" +
+	"\x10rival_cluster_id\x18\x0e \x01(\x06R\x0erivalClusterId\"u\n" +
 	"\rZooKeeperMove\x12\x1b\n" +
 	"\tlast_zxid\x18\x01 \x01(\x03R\blastZxid\x12\x1e\n" +
 	"\n" +
@@ -3036,9 +3225,13 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"q\n" +
 	"\x11BootstrapResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12*\n" +
-	"\amembers\x18\x02 \x03(\v2\x10.pando.v1.MemberR\amembers\"G\n" +
+	"\amembers\x18\x02 \x03(\v2\x10.pando.v1.MemberR\amembers\"\xb7\x01\n" +
 	"\x14RecoverQuorumRequest\x12/\n" +
-	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\"I\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
+	"\n" +
+	"storage_id\x18\x02 \x01(\x06R\tstorageId\x12%\n" +
+	"\x0eabove_revision\x18\x03 \x01(\x03R\raboveRevision\x12(\n" +
+	"\x10finish_within_ms\x18\x04 \x01(\x03R\x0efinishWithinMs\"I\n" +
 	"\x15RecoverQuorumResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"I\n" +
 	"\x16FinalizeUpgradeRequest\x12/\n" +
@@ -3051,15 +3244,24 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x14\n" +
 	"\x05chunk\x18\x04 \x01(\fR\x05chunk\"H\n" +
 	"\x14UploadBackupResponse\x120\n" +
-	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xe5\x01\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8f\x02\n" +
 	"\x0eRestoreRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
 	"\n" +
 	"storage_id\x18\x02 \x01(\x06R\tstorageId\x12\x1b\n" +
 	"\tupload_id\x18\x03 \x01(\x06R\buploadId\x12?\n" +
 	"\x12additional_members\x18\x04 \x03(\v2\x10.pando.v1.MemberR\x11additionalMembers\x12%\n" +
-	"\x0eabove_revision\x18\x05 \x01(\x03R\raboveRevision\"C\n" +
+	"\x0eabove_revision\x18\x05 \x01(\x03R\raboveRevision\x12(\n" +
+	"\x10finish_within_ms\x18\x06 \x01(\x03R\x0efinishWithinMs\"C\n" +
 	"\x0fRestoreResponse\x120\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xee\x01\n" +
+	"\x16FinishSuccessorRequest\x12/\n" +
+	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12!\n" +
+	"\fsuccessor_id\x18\x02 \x01(\x06R\vsuccessorId\x12\"\n" +
+	"\rlast_log_term\x18\x03 \x01(\x03R\vlastLogTerm\x12*\n" +
+	"\x11last_log_revision\x18\x04 \x01(\x03R\x0flastLogRevision\x120\n" +
+	"\x14replaced_storage_ids\x18\x05 \x03(\x06R\x12replacedStorageIds\"K\n" +
+	"\x17FinishSuccessorResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8b\x01\n" +
 	"\x16FollowSuccessorRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
@@ -3123,7 +3325,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x19MEMBER_HEALTH_UNREACHABLE\x10\x03\x12\x19\n" +
 	"\x15MEMBER_HEALTH_LAGGING\x10\x04\x12\x1b\n" +
 	"\x17MEMBER_HEALTH_SLOW_DISK\x10\x05\x12\x1b\n" +
-	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xa1\n" +
+	"\x17MEMBER_HEALTH_DISK_FULL\x10\x062\xf9\n" +
 	"\n" +
 	"\x0eClusterService\x12;\n" +
 	"\x06Status\x12\x17.pando.v1.StatusRequest\x1a\x18.pando.v1.StatusResponse\x12J\n" +
@@ -3140,6 +3342,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x0fFinalizeUpgrade\x12 .pando.v1.FinalizeUpgradeRequest\x1a!.pando.v1.FinalizeUpgradeResponse\x12M\n" +
 	"\fUploadBackup\x12\x1d.pando.v1.UploadBackupRequest\x1a\x1e.pando.v1.UploadBackupResponse\x12>\n" +
 	"\aRestore\x12\x18.pando.v1.RestoreRequest\x1a\x19.pando.v1.RestoreResponse\x12V\n" +
+	"\x0fFinishSuccessor\x12 .pando.v1.FinishSuccessorRequest\x1a!.pando.v1.FinishSuccessorResponse\x12V\n" +
 	"\x0fFollowSuccessor\x12 .pando.v1.FollowSuccessorRequest\x1a!.pando.v1.FollowSuccessorResponse\x12S\n" +
 	"\x0eDescribeServer\x12\x1f.pando.v1.DescribeServerRequest\x1a .pando.v1.DescribeServerResponse\x12A\n" +
 	"\bWithdraw\x12\x19.pando.v1.WithdrawRequest\x1a\x1a.pando.v1.WithdrawResponseB\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
@@ -3157,7 +3360,7 @@ func file_pando_v1_cluster_proto_rawDescGZIP() []byte {
 }
 
 var file_pando_v1_cluster_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_pando_v1_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_pando_v1_cluster_proto_goTypes = []any{
 	(ServerRole)(0),                    // 0: pando.v1.ServerRole
 	(MemberRole)(0),                    // 1: pando.v1.MemberRole
@@ -3196,117 +3399,123 @@ var file_pando_v1_cluster_proto_goTypes = []any{
 	(*UploadBackupResponse)(nil),       // 34: pando.v1.UploadBackupResponse
 	(*RestoreRequest)(nil),             // 35: pando.v1.RestoreRequest
 	(*RestoreResponse)(nil),            // 36: pando.v1.RestoreResponse
-	(*FollowSuccessorRequest)(nil),     // 37: pando.v1.FollowSuccessorRequest
-	(*FollowSuccessorResponse)(nil),    // 38: pando.v1.FollowSuccessorResponse
-	(*Withdrawal)(nil),                 // 39: pando.v1.Withdrawal
-	(*WithdrawRequest)(nil),            // 40: pando.v1.WithdrawRequest
-	(*WithdrawResponse)(nil),           // 41: pando.v1.WithdrawResponse
-	(*ClientCertificate)(nil),          // 42: pando.v1.ClientCertificate
-	(*DescribeServerRequest)(nil),      // 43: pando.v1.DescribeServerRequest
-	(*DescribeServerResponse)(nil),     // 44: pando.v1.DescribeServerResponse
-	nil,                                // 45: pando.v1.DescribeServerResponse.SettingsEntry
-	nil,                                // 46: pando.v1.DescribeServerResponse.PlaintextConnectionsEntry
-	(*RequestHeader)(nil),              // 47: pando.v1.RequestHeader
-	(*ResponseHeader)(nil),             // 48: pando.v1.ResponseHeader
-	(*Identity)(nil),                   // 49: pando.v1.Identity
+	(*FinishSuccessorRequest)(nil),     // 37: pando.v1.FinishSuccessorRequest
+	(*FinishSuccessorResponse)(nil),    // 38: pando.v1.FinishSuccessorResponse
+	(*FollowSuccessorRequest)(nil),     // 39: pando.v1.FollowSuccessorRequest
+	(*FollowSuccessorResponse)(nil),    // 40: pando.v1.FollowSuccessorResponse
+	(*Withdrawal)(nil),                 // 41: pando.v1.Withdrawal
+	(*WithdrawRequest)(nil),            // 42: pando.v1.WithdrawRequest
+	(*WithdrawResponse)(nil),           // 43: pando.v1.WithdrawResponse
+	(*ClientCertificate)(nil),          // 44: pando.v1.ClientCertificate
+	(*DescribeServerRequest)(nil),      // 45: pando.v1.DescribeServerRequest
+	(*DescribeServerResponse)(nil),     // 46: pando.v1.DescribeServerResponse
+	nil,                                // 47: pando.v1.DescribeServerResponse.SettingsEntry
+	nil,                                // 48: pando.v1.DescribeServerResponse.PlaintextConnectionsEntry
+	(*RequestHeader)(nil),              // 49: pando.v1.RequestHeader
+	(*ResponseHeader)(nil),             // 50: pando.v1.ResponseHeader
+	(*Identity)(nil),                   // 51: pando.v1.Identity
 }
 var file_pando_v1_cluster_proto_depIdxs = []int32{
-	47, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
+	49, // 0: pando.v1.StatusRequest.header:type_name -> pando.v1.RequestHeader
 	0,  // 1: pando.v1.MemberStatus.role:type_name -> pando.v1.ServerRole
 	3,  // 2: pando.v1.MemberStatus.addresses:type_name -> pando.v1.ServerAddresses
 	2,  // 3: pando.v1.MemberStatus.health:type_name -> pando.v1.MemberHealth
 	10, // 4: pando.v1.ServerState.known_servers:type_name -> pando.v1.Member
-	48, // 5: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
+	50, // 5: pando.v1.StatusResponse.header:type_name -> pando.v1.ResponseHeader
 	5,  // 6: pando.v1.StatusResponse.members:type_name -> pando.v1.MemberStatus
 	7,  // 7: pando.v1.StatusResponse.zookeeper_move:type_name -> pando.v1.ZooKeeperMove
 	8,  // 8: pando.v1.StatusResponse.high_sequences:type_name -> pando.v1.HighSequence
 	6,  // 9: pando.v1.StatusResponse.server:type_name -> pando.v1.ServerState
 	1,  // 10: pando.v1.Member.role:type_name -> pando.v1.MemberRole
 	3,  // 11: pando.v1.Member.addresses:type_name -> pando.v1.ServerAddresses
-	47, // 12: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 13: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 12: pando.v1.ListMembersRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 13: pando.v1.ListMembersResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 14: pando.v1.ListMembersResponse.members:type_name -> pando.v1.Member
-	47, // 15: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
+	49, // 15: pando.v1.AddMemberRequest.header:type_name -> pando.v1.RequestHeader
 	3,  // 16: pando.v1.AddMemberRequest.addresses:type_name -> pando.v1.ServerAddresses
-	48, // 17: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	50, // 17: pando.v1.AddMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 18: pando.v1.AddMemberResponse.members:type_name -> pando.v1.Member
-	47, // 19: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 20: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 19: pando.v1.PromoteMemberRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 20: pando.v1.PromoteMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 21: pando.v1.PromoteMemberResponse.members:type_name -> pando.v1.Member
-	47, // 22: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 23: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 22: pando.v1.RemoveMemberRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 23: pando.v1.RemoveMemberResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 24: pando.v1.RemoveMemberResponse.members:type_name -> pando.v1.Member
-	47, // 25: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 26: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 27: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 28: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 29: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 30: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 31: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 32: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 33: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 34: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 25: pando.v1.TransferLeadershipRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 26: pando.v1.TransferLeadershipResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 27: pando.v1.SnapshotRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 28: pando.v1.SnapshotResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 29: pando.v1.DigestRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 30: pando.v1.DigestResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 31: pando.v1.FinalizeMoveRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 32: pando.v1.FinalizeMoveResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 33: pando.v1.BootstrapRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 34: pando.v1.BootstrapResponse.header:type_name -> pando.v1.ResponseHeader
 	10, // 35: pando.v1.BootstrapResponse.members:type_name -> pando.v1.Member
-	47, // 36: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 37: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 38: pando.v1.FinalizeUpgradeRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 39: pando.v1.FinalizeUpgradeResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 40: pando.v1.UploadBackupRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 41: pando.v1.UploadBackupResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 42: pando.v1.RestoreRequest.header:type_name -> pando.v1.RequestHeader
+	49, // 36: pando.v1.RecoverQuorumRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 37: pando.v1.RecoverQuorumResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 38: pando.v1.FinalizeUpgradeRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 39: pando.v1.FinalizeUpgradeResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 40: pando.v1.UploadBackupRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 41: pando.v1.UploadBackupResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 42: pando.v1.RestoreRequest.header:type_name -> pando.v1.RequestHeader
 	10, // 43: pando.v1.RestoreRequest.additional_members:type_name -> pando.v1.Member
-	48, // 44: pando.v1.RestoreResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 45: pando.v1.FollowSuccessorRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 46: pando.v1.FollowSuccessorResponse.header:type_name -> pando.v1.ResponseHeader
-	49, // 47: pando.v1.Withdrawal.identity:type_name -> pando.v1.Identity
-	47, // 48: pando.v1.WithdrawRequest.header:type_name -> pando.v1.RequestHeader
-	39, // 49: pando.v1.WithdrawRequest.withdrawals:type_name -> pando.v1.Withdrawal
-	48, // 50: pando.v1.WithdrawResponse.header:type_name -> pando.v1.ResponseHeader
-	47, // 51: pando.v1.DescribeServerRequest.header:type_name -> pando.v1.RequestHeader
-	48, // 52: pando.v1.DescribeServerResponse.header:type_name -> pando.v1.ResponseHeader
-	45, // 53: pando.v1.DescribeServerResponse.settings:type_name -> pando.v1.DescribeServerResponse.SettingsEntry
-	39, // 54: pando.v1.DescribeServerResponse.withdrawals:type_name -> pando.v1.Withdrawal
-	42, // 55: pando.v1.DescribeServerResponse.client_certificates:type_name -> pando.v1.ClientCertificate
-	46, // 56: pando.v1.DescribeServerResponse.plaintext_connections:type_name -> pando.v1.DescribeServerResponse.PlaintextConnectionsEntry
-	4,  // 57: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
-	11, // 58: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
-	13, // 59: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
-	15, // 60: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
-	17, // 61: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
-	19, // 62: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
-	21, // 63: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
-	23, // 64: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
-	25, // 65: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
-	27, // 66: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
-	29, // 67: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
-	31, // 68: pando.v1.ClusterService.FinalizeUpgrade:input_type -> pando.v1.FinalizeUpgradeRequest
-	33, // 69: pando.v1.ClusterService.UploadBackup:input_type -> pando.v1.UploadBackupRequest
-	35, // 70: pando.v1.ClusterService.Restore:input_type -> pando.v1.RestoreRequest
-	37, // 71: pando.v1.ClusterService.FollowSuccessor:input_type -> pando.v1.FollowSuccessorRequest
-	43, // 72: pando.v1.ClusterService.DescribeServer:input_type -> pando.v1.DescribeServerRequest
-	40, // 73: pando.v1.ClusterService.Withdraw:input_type -> pando.v1.WithdrawRequest
-	9,  // 74: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
-	12, // 75: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
-	14, // 76: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
-	16, // 77: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
-	18, // 78: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
-	20, // 79: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
-	22, // 80: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
-	24, // 81: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
-	26, // 82: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
-	28, // 83: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
-	30, // 84: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
-	32, // 85: pando.v1.ClusterService.FinalizeUpgrade:output_type -> pando.v1.FinalizeUpgradeResponse
-	34, // 86: pando.v1.ClusterService.UploadBackup:output_type -> pando.v1.UploadBackupResponse
-	36, // 87: pando.v1.ClusterService.Restore:output_type -> pando.v1.RestoreResponse
-	38, // 88: pando.v1.ClusterService.FollowSuccessor:output_type -> pando.v1.FollowSuccessorResponse
-	44, // 89: pando.v1.ClusterService.DescribeServer:output_type -> pando.v1.DescribeServerResponse
-	41, // 90: pando.v1.ClusterService.Withdraw:output_type -> pando.v1.WithdrawResponse
-	74, // [74:91] is the sub-list for method output_type
-	57, // [57:74] is the sub-list for method input_type
-	57, // [57:57] is the sub-list for extension type_name
-	57, // [57:57] is the sub-list for extension extendee
-	0,  // [0:57] is the sub-list for field type_name
+	50, // 44: pando.v1.RestoreResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 45: pando.v1.FinishSuccessorRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 46: pando.v1.FinishSuccessorResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 47: pando.v1.FollowSuccessorRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 48: pando.v1.FollowSuccessorResponse.header:type_name -> pando.v1.ResponseHeader
+	51, // 49: pando.v1.Withdrawal.identity:type_name -> pando.v1.Identity
+	49, // 50: pando.v1.WithdrawRequest.header:type_name -> pando.v1.RequestHeader
+	41, // 51: pando.v1.WithdrawRequest.withdrawals:type_name -> pando.v1.Withdrawal
+	50, // 52: pando.v1.WithdrawResponse.header:type_name -> pando.v1.ResponseHeader
+	49, // 53: pando.v1.DescribeServerRequest.header:type_name -> pando.v1.RequestHeader
+	50, // 54: pando.v1.DescribeServerResponse.header:type_name -> pando.v1.ResponseHeader
+	47, // 55: pando.v1.DescribeServerResponse.settings:type_name -> pando.v1.DescribeServerResponse.SettingsEntry
+	41, // 56: pando.v1.DescribeServerResponse.withdrawals:type_name -> pando.v1.Withdrawal
+	44, // 57: pando.v1.DescribeServerResponse.client_certificates:type_name -> pando.v1.ClientCertificate
+	48, // 58: pando.v1.DescribeServerResponse.plaintext_connections:type_name -> pando.v1.DescribeServerResponse.PlaintextConnectionsEntry
+	4,  // 59: pando.v1.ClusterService.Status:input_type -> pando.v1.StatusRequest
+	11, // 60: pando.v1.ClusterService.ListMembers:input_type -> pando.v1.ListMembersRequest
+	13, // 61: pando.v1.ClusterService.AddMember:input_type -> pando.v1.AddMemberRequest
+	15, // 62: pando.v1.ClusterService.PromoteMember:input_type -> pando.v1.PromoteMemberRequest
+	17, // 63: pando.v1.ClusterService.RemoveMember:input_type -> pando.v1.RemoveMemberRequest
+	19, // 64: pando.v1.ClusterService.TransferLeadership:input_type -> pando.v1.TransferLeadershipRequest
+	21, // 65: pando.v1.ClusterService.Snapshot:input_type -> pando.v1.SnapshotRequest
+	23, // 66: pando.v1.ClusterService.Digest:input_type -> pando.v1.DigestRequest
+	25, // 67: pando.v1.ClusterService.FinalizeMove:input_type -> pando.v1.FinalizeMoveRequest
+	27, // 68: pando.v1.ClusterService.Bootstrap:input_type -> pando.v1.BootstrapRequest
+	29, // 69: pando.v1.ClusterService.RecoverQuorum:input_type -> pando.v1.RecoverQuorumRequest
+	31, // 70: pando.v1.ClusterService.FinalizeUpgrade:input_type -> pando.v1.FinalizeUpgradeRequest
+	33, // 71: pando.v1.ClusterService.UploadBackup:input_type -> pando.v1.UploadBackupRequest
+	35, // 72: pando.v1.ClusterService.Restore:input_type -> pando.v1.RestoreRequest
+	37, // 73: pando.v1.ClusterService.FinishSuccessor:input_type -> pando.v1.FinishSuccessorRequest
+	39, // 74: pando.v1.ClusterService.FollowSuccessor:input_type -> pando.v1.FollowSuccessorRequest
+	45, // 75: pando.v1.ClusterService.DescribeServer:input_type -> pando.v1.DescribeServerRequest
+	42, // 76: pando.v1.ClusterService.Withdraw:input_type -> pando.v1.WithdrawRequest
+	9,  // 77: pando.v1.ClusterService.Status:output_type -> pando.v1.StatusResponse
+	12, // 78: pando.v1.ClusterService.ListMembers:output_type -> pando.v1.ListMembersResponse
+	14, // 79: pando.v1.ClusterService.AddMember:output_type -> pando.v1.AddMemberResponse
+	16, // 80: pando.v1.ClusterService.PromoteMember:output_type -> pando.v1.PromoteMemberResponse
+	18, // 81: pando.v1.ClusterService.RemoveMember:output_type -> pando.v1.RemoveMemberResponse
+	20, // 82: pando.v1.ClusterService.TransferLeadership:output_type -> pando.v1.TransferLeadershipResponse
+	22, // 83: pando.v1.ClusterService.Snapshot:output_type -> pando.v1.SnapshotResponse
+	24, // 84: pando.v1.ClusterService.Digest:output_type -> pando.v1.DigestResponse
+	26, // 85: pando.v1.ClusterService.FinalizeMove:output_type -> pando.v1.FinalizeMoveResponse
+	28, // 86: pando.v1.ClusterService.Bootstrap:output_type -> pando.v1.BootstrapResponse
+	30, // 87: pando.v1.ClusterService.RecoverQuorum:output_type -> pando.v1.RecoverQuorumResponse
+	32, // 88: pando.v1.ClusterService.FinalizeUpgrade:output_type -> pando.v1.FinalizeUpgradeResponse
+	34, // 89: pando.v1.ClusterService.UploadBackup:output_type -> pando.v1.UploadBackupResponse
+	36, // 90: pando.v1.ClusterService.Restore:output_type -> pando.v1.RestoreResponse
+	38, // 91: pando.v1.ClusterService.FinishSuccessor:output_type -> pando.v1.FinishSuccessorResponse
+	40, // 92: pando.v1.ClusterService.FollowSuccessor:output_type -> pando.v1.FollowSuccessorResponse
+	46, // 93: pando.v1.ClusterService.DescribeServer:output_type -> pando.v1.DescribeServerResponse
+	43, // 94: pando.v1.ClusterService.Withdraw:output_type -> pando.v1.WithdrawResponse
+	77, // [77:95] is the sub-list for method output_type
+	59, // [59:77] is the sub-list for method input_type
+	59, // [59:59] is the sub-list for extension type_name
+	59, // [59:59] is the sub-list for extension extendee
+	0,  // [0:59] is the sub-list for field type_name
 }
 
 func init() { file_pando_v1_cluster_proto_init() }
@@ -3321,7 +3530,7 @@ func file_pando_v1_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_pando_v1_cluster_proto_rawDesc), len(file_pando_v1_cluster_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   44,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

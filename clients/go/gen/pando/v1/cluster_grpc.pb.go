@@ -38,6 +38,7 @@ const (
 	ClusterService_FinalizeUpgrade_FullMethodName    = "/pando.v1.ClusterService/FinalizeUpgrade"
 	ClusterService_UploadBackup_FullMethodName       = "/pando.v1.ClusterService/UploadBackup"
 	ClusterService_Restore_FullMethodName            = "/pando.v1.ClusterService/Restore"
+	ClusterService_FinishSuccessor_FullMethodName    = "/pando.v1.ClusterService/FinishSuccessor"
 	ClusterService_FollowSuccessor_FullMethodName    = "/pando.v1.ClusterService/FollowSuccessor"
 	ClusterService_DescribeServer_FullMethodName     = "/pando.v1.ClusterService/DescribeServer"
 	ClusterService_Withdraw_FullMethodName           = "/pando.v1.ClusterService/Withdraw"
@@ -115,8 +116,8 @@ type ClusterServiceClient interface {
 	// Makes this server go on without the other voters, after a majority of them have lost their
 	// data. It restarts as the only voter of a restored ensemble, which has a new cluster id and no
 	// sessions. Acknowledged writes that this server lacks are lost.
-	// Errors: INVALID_ARGUMENT (the server has no data, knows a leader, or reaches an intact
-	// majority).
+	// Errors: INVALID_ARGUMENT (the server has no data or another storage id, knows a leader, or
+	// reaches an intact majority).
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(ctx context.Context, in *RecoverQuorumRequest, opts ...grpc.CallOption) (*RecoverQuorumResponse, error)
@@ -134,12 +135,18 @@ type ClusterServiceClient interface {
 	// Retries: safe for the last part that was sent.
 	UploadBackup(ctx context.Context, in *UploadBackupRequest, opts ...grpc.CallOption) (*UploadBackupResponse, error)
 	// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
-	// as its only voter, and the other members set their data aside and copy its state. If the backup
-	// cannot be used, nothing changes, and ServerState.restore_error says why.
+	// as its only voter, and the other members set their data aside and copy its state. A member that
+	// has newer writes than this server had only stops serving, until it gets FollowSuccessor. If the
+	// backup cannot be used, nothing changes, and ServerState.restore_error says why.
 	// Errors: INVALID_ARGUMENT (the server has another storage id).
 	// Ordering: the response comes before the restart.
 	// Retries: safe; fails once it is done.
 	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreResponse, error)
+	// Lets the successor serve that a Restore or RecoverQuorum with `finish_within_ms` has built.
+	// Errors: INVALID_ARGUMENT (the server does not have the data of that successor).
+	// Ordering: the response comes once the decision is on this server's disk.
+	// Retries: always safe; it changes nothing on a successor that is finished.
+	FinishSuccessor(ctx context.Context, in *FinishSuccessorRequest, opts ...grpc.CallOption) (*FinishSuccessorResponse, error)
 	// Makes this server set its data aside and wait for a successor to call it. This is for a server
 	// that cannot tell by itself that the successor replaces its data.
 	// Errors: INVALID_ARGUMENT (the server has another storage id, or another --cluster-id).
@@ -316,6 +323,16 @@ func (c *clusterServiceClient) Restore(ctx context.Context, in *RestoreRequest, 
 	return out, nil
 }
 
+func (c *clusterServiceClient) FinishSuccessor(ctx context.Context, in *FinishSuccessorRequest, opts ...grpc.CallOption) (*FinishSuccessorResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(FinishSuccessorResponse)
+	err := c.cc.Invoke(ctx, ClusterService_FinishSuccessor_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *clusterServiceClient) FollowSuccessor(ctx context.Context, in *FollowSuccessorRequest, opts ...grpc.CallOption) (*FollowSuccessorResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(FollowSuccessorResponse)
@@ -418,8 +435,8 @@ type ClusterServiceServer interface {
 	// Makes this server go on without the other voters, after a majority of them have lost their
 	// data. It restarts as the only voter of a restored ensemble, which has a new cluster id and no
 	// sessions. Acknowledged writes that this server lacks are lost.
-	// Errors: INVALID_ARGUMENT (the server has no data, knows a leader, or reaches an intact
-	// majority).
+	// Errors: INVALID_ARGUMENT (the server has no data or another storage id, knows a leader, or
+	// reaches an intact majority).
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(context.Context, *RecoverQuorumRequest) (*RecoverQuorumResponse, error)
@@ -437,12 +454,18 @@ type ClusterServiceServer interface {
 	// Retries: safe for the last part that was sent.
 	UploadBackup(context.Context, *UploadBackupRequest) (*UploadBackupResponse, error)
 	// Replaces the ensemble by a successor that begins with an uploaded backup. This server restarts
-	// as its only voter, and the other members set their data aside and copy its state. If the backup
-	// cannot be used, nothing changes, and ServerState.restore_error says why.
+	// as its only voter, and the other members set their data aside and copy its state. A member that
+	// has newer writes than this server had only stops serving, until it gets FollowSuccessor. If the
+	// backup cannot be used, nothing changes, and ServerState.restore_error says why.
 	// Errors: INVALID_ARGUMENT (the server has another storage id).
 	// Ordering: the response comes before the restart.
 	// Retries: safe; fails once it is done.
 	Restore(context.Context, *RestoreRequest) (*RestoreResponse, error)
+	// Lets the successor serve that a Restore or RecoverQuorum with `finish_within_ms` has built.
+	// Errors: INVALID_ARGUMENT (the server does not have the data of that successor).
+	// Ordering: the response comes once the decision is on this server's disk.
+	// Retries: always safe; it changes nothing on a successor that is finished.
+	FinishSuccessor(context.Context, *FinishSuccessorRequest) (*FinishSuccessorResponse, error)
 	// Makes this server set its data aside and wait for a successor to call it. This is for a server
 	// that cannot tell by itself that the successor replaces its data.
 	// Errors: INVALID_ARGUMENT (the server has another storage id, or another --cluster-id).
@@ -511,6 +534,9 @@ func (UnimplementedClusterServiceServer) UploadBackup(context.Context, *UploadBa
 }
 func (UnimplementedClusterServiceServer) Restore(context.Context, *RestoreRequest) (*RestoreResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Restore not implemented")
+}
+func (UnimplementedClusterServiceServer) FinishSuccessor(context.Context, *FinishSuccessorRequest) (*FinishSuccessorResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method FinishSuccessor not implemented")
 }
 func (UnimplementedClusterServiceServer) FollowSuccessor(context.Context, *FollowSuccessorRequest) (*FollowSuccessorResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method FollowSuccessor not implemented")
@@ -787,6 +813,24 @@ func _ClusterService_Restore_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _ClusterService_FinishSuccessor_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(FinishSuccessorRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServiceServer).FinishSuccessor(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: ClusterService_FinishSuccessor_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServiceServer).FinishSuccessor(ctx, req.(*FinishSuccessorRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _ClusterService_FollowSuccessor_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(FollowSuccessorRequest)
 	if err := dec(in); err != nil {
@@ -899,6 +943,10 @@ var ClusterService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "Restore",
 			Handler:    _ClusterService_Restore_Handler,
+		},
+		{
+			MethodName: "FinishSuccessor",
+			Handler:    _ClusterService_FinishSuccessor_Handler,
 		},
 		{
 			MethodName: "FollowSuccessor",

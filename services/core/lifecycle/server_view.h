@@ -1,6 +1,6 @@
 // These are the facts about a server from which this module decides.
-#ifndef PANDO_LIFECYCLE_STANDING_H_
-#define PANDO_LIFECYCLE_STANDING_H_
+#ifndef PANDO_LIFECYCLE_SERVER_VIEW_H_
+#define PANDO_LIFECYCLE_SERVER_VIEW_H_
 
 #include <algorithm>
 #include <string>
@@ -44,8 +44,8 @@ inline bool IsMemberOf(const model::Membership& members, const io::PeerHello& he
          (member->storage == hello.storage || Is(model::Mutant::kWipedMemberVotes));
 }
 
-// A Standing is a view of a server at one moment, and must not be kept.
-struct Standing {
+// A ServerView is a view of a server at one moment, and must not be kept.
+struct ServerView {
   bool IsMember(const io::PeerHello& hello) const { return IsMemberOf(members, hello); }
   bool IsOnlyVoter() const {
     return members.Find(flags.id) != nullptr &&
@@ -59,9 +59,6 @@ struct Standing {
   const model::Membership& members;
   model::ClusterId cluster = {};
   Origin origin = {};
-  // These two are of the last entry in its log.
-  model::Revision last = {};
-  model::Term last_term = {};
   uint32_t version = 0;  // This is the version of its state machine.
   bool leads = false;
   bool was_bootstrapped = false;  // See Lifecycle::was_bootstrapped.
@@ -69,4 +66,4 @@ struct Standing {
 
 }  // namespace pando::lifecycle
 
-#endif  // PANDO_LIFECYCLE_STANDING_H_
+#endif  // PANDO_LIFECYCLE_SERVER_VIEW_H_

@@ -1,4 +1,4 @@
-#include "lifecycle/guesses.h"
+#include "lifecycle/legacy/guesses.h"
 
 #include <algorithm>
 #include <utility>
@@ -39,7 +39,7 @@ bool FoundsWithoutListening(const Flags& flags, bool has_peers) {
 
 // A server without the record of a formation has joined its ensemble, or has begun a successor, or
 // has founded it in an early release. The first membership follows the first leader's first entry.
-bool WasFoundedAlone(const Standing& self, const std::optional<model::Formation>& formation,
+bool WasFoundedAlone(const ServerView& self, const std::optional<model::Formation>& formation,
                      model::Revision changed) {
   constexpr model::Revision kFirstMembership(2);
   return formation ? formation->members.members.size() == 1
@@ -48,7 +48,7 @@ bool WasFoundedAlone(const Standing& self, const std::optional<model::Formation>
 
 // This server also calls back the servers that have called it. Their answers do not count. An
 // answer without a server id comes from an address of --join.
-void Guesses::OnAnswered(const Standing& self, const io::PeerReady& answer) {
+void Guesses::OnAnswered(const ServerView& self, const io::PeerReady& answer) {
   const bool listed = !answer.peer || self.members.Find(answer.peer) != nullptr ||
                       self.flags.initial_membership.Find(answer.peer) != nullptr;
   if (self.cluster || !listed) return;
@@ -61,7 +61,7 @@ void Guesses::OnAnswered(const Standing& self, const io::PeerReady& answer) {
   }
 }
 
-void Guesses::OnAccepted(const Standing& self, const io::PeerHello& caller) {
+void Guesses::OnAccepted(const ServerView& self, const io::PeerHello& caller) {
   if (!self.cluster && caller.cluster) vouched_.insert(caller.cluster);
   if (claimed_by_ == caller.cluster) claimed_by_ = {};
 }
@@ -72,7 +72,7 @@ bool Guesses::Accepts(const Flags& flags, model::ClusterId cluster) const {
          (lost_cluster_ && model::IsOrReplaces(cluster, lost_cluster_));
 }
 
-bool Guesses::Accepts(const Standing& self, const io::PeerHello& caller) const {
+bool Guesses::Accepts(const ServerView& self, const io::PeerHello& caller) const {
   if (self.origin.is_restored) return true;
   if (caller.cluster && Accepts(self.flags, caller.cluster)) return true;
   if (!self.flags.cluster) {
@@ -88,7 +88,7 @@ bool Guesses::TakeOutdatedAnswers() { return std::exchange(has_answers_without_c
 // A member whose configuration has the id knows that the claim is a mistake of the other ensemble.
 // So does one that has other voters, or was restored by an operator. A server with --join may have
 // become the only voter at an earlier start, which lacked that flag.
-Guesses::Claim Guesses::OnClaim(const Standing& self, model::ClusterId cluster) {
+Guesses::Claim Guesses::OnClaim(const ServerView& self, model::ClusterId cluster) {
   const size_t founders = self.flags.initial_membership.members.size();
   const bool has_members = !self.members.members.empty();
   const bool is_unsure =
@@ -115,7 +115,7 @@ std::string Guesses::DescribeClaim(const Flags& flags) const {
                       "again on an empty directory");
 }
 
-std::string Guesses::ReasonToStop(const Standing& self) const {
+std::string Guesses::ReasonToStop(const ServerView& self) const {
   const bool stops = IsClaimed(self.flags) && self.IsOnlyVoter() &&
                      !model::IsOrReplaces(self.cluster, claimed_by_);
   return stops ? DescribeClaimOnFounder(self.cluster, claimed_by_) : "";

@@ -16,8 +16,8 @@
 // Invariant: an ensemble for which someone has vouched stays accepted until the process ends.
 //
 // Pure. Only replica::PeerDirectory changes the Guesses.
-#ifndef PANDO_LIFECYCLE_GUESSES_H_
-#define PANDO_LIFECYCLE_GUESSES_H_
+#ifndef PANDO_LIFECYCLE_LEGACY_GUESSES_H_
+#define PANDO_LIFECYCLE_LEGACY_GUESSES_H_
 
 #include <chrono>
 #include <cstdint>
@@ -28,7 +28,7 @@
 #include "base/time.h"
 #include "io/event.h"
 #include "io/peers.h"
-#include "lifecycle/standing.h"
+#include "lifecycle/server_view.h"
 #include "model/formation.h"
 #include "model/ids.h"
 
@@ -43,7 +43,7 @@ bool FoundsWithoutListening(const Flags& flags, bool has_peers);
 
 // Returns true if the ensemble began with one server. `changed` is the revision of its last change
 // of members.
-bool WasFoundedAlone(const Standing& self, const std::optional<model::Formation>& formation,
+bool WasFoundedAlone(const ServerView& self, const std::optional<model::Formation>& formation,
                      model::Revision changed);
 
 class Guesses {
@@ -53,15 +53,15 @@ class Guesses {
   Guesses(model::ClusterId lost_cluster, model::ClusterId claimed_by)
       : lost_cluster_(lost_cluster), claimed_by_(claimed_by) {}
 
-  void OnAnswered(const Standing& self, const io::PeerReady& answer);
+  void OnAnswered(const ServerView& self, const io::PeerReady& answer);
   void Vouch(model::ClusterId cluster) { vouched_.insert(cluster); }
   // Called for each caller that was accepted.
-  void OnAccepted(const Standing& self, const io::PeerHello& caller);
+  void OnAccepted(const ServerView& self, const io::PeerHello& caller);
   // Returns true if this server may become part of the ensemble `cluster`.
   bool Accepts(const Flags& flags, model::ClusterId cluster) const;
   // Returns true if this server may follow the caller or vote for it. A caller that names no
   // ensemble may have opened its channel before its ensemble had an id.
-  bool Accepts(const Standing& self, const io::PeerHello& caller) const;
+  bool Accepts(const ServerView& self, const io::PeerHello& caller) const;
   // Returns true, once, if a listed server has answered without belonging to an ensemble. It may
   // belong to one by now, which only a new call shows.
   bool TakeOutdatedAnswers();
@@ -69,14 +69,14 @@ class Guesses {
   // kStore means that the next start has to know of the claim too.
   enum class Claim : uint8_t { kIgnored, kNoted, kStore };
   // Called with the ensemble of a caller that was refused for belonging to it.
-  Claim OnClaim(const Standing& self, model::ClusterId cluster);
+  Claim OnClaim(const ServerView& self, model::ClusterId cluster);
   model::ClusterId claimed_by() const { return claimed_by_; }
   // Returns true if an ensemble has called that may be this server's own.
   bool IsClaimed(const Flags& flags) const { return claimed_by_ && !flags.cluster; }
   // Returns a sentence that names the claim, and says what the operator can do.
   std::string DescribeClaim(const Flags& flags) const;
   // Returns why the server must stop because of the claim, or "" if it may go on.
-  std::string ReasonToStop(const Standing& self) const;
+  std::string ReasonToStop(const ServerView& self) const;
 
  private:
   model::ClusterId lost_cluster_;
@@ -90,4 +90,4 @@ class Guesses {
 
 }  // namespace pando::lifecycle
 
-#endif  // PANDO_LIFECYCLE_GUESSES_H_
+#endif  // PANDO_LIFECYCLE_LEGACY_GUESSES_H_

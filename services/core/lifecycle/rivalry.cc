@@ -1,0 +1,155 @@
+#include "lifecycle/rivalry.h"
+
+#include <algorithm>
+#include <tuple>
+
+#include "base/host_name.h"
+#include "model/lineage.h"
+#include "model/mutant.h"
+
+namespace pando::lifecycle {
+namespace {
+
+using model::EnsembleSummary;
+using model::Predecessor;
+
+// Returns what `successor` remembers of the ensemble with this id and founding, or null.
+const Predecessor* FindPredecessor(const EnsembleSummary& successor, model::ClusterId cluster,
+                                   uint64_t founded) {
+  for (const Predecessor& one : successor.lineage.predecessors) {
+    if (one.cluster == cluster && one.founded == founded) return &one;
+  }
+  return nullptr;
+}
+
+const Predecessor* FindPredecessor(const EnsembleSummary& successor, const EnsembleSummary& old) {
+  return FindPredecessor(successor, old.lineage.cluster, old.founded);
+}
+
+bool HasStorage(const model::Membership& members, model::StorageId storage) {
+  return std::ranges::count(members.members, storage, &model::Member::storage) != 0;
+}
+
+// Returns true if the source of a successor, or the ensemble without it, is known to have gone on.
+// The process that has taken the command may still seem to be connected, so it proves nothing.
+bool HasOriginalGoneOn(const Predecessor& replaced, const OwnFacts& facts) {
+  const auto is_other_process = [&](const io::PeerPosition& peer) {
+    return peer.storage == replaced.source && peer.start != replaced.source_start;
+  };
+  const auto is_further = [&](const io::PeerPosition& peer) {
+    return peer.storage == replaced.source && peer.revision > replaced.source_end.revision;
+  };
+  return facts.storage == replaced.source ||
+         std::ranges::any_of(facts.connected, is_other_process) ||
+         std::ranges::any_of(facts.positions, is_further) ||
+         (!HasStorage(facts.members, replaced.source) && facts.log_end > replaced.given_up);
+}
+
+// Servers on old volumes can take new writes at positions that the command has seen. Such writes
+// come from starts that it has not.
+bool IsGivenUp(const Predecessor& replaced, const OwnFacts& facts) {
+  for (size_t i = 0; i < replaced.starts.size(); ++i) {
+    const auto writer = facts.writers.find(replaced.members.members[i].storage);
+    if (writer != facts.writers.end() && writer->second > replaced.starts[i]) return false;
+  }
+  return HasStorage(replaced.members, facts.storage) && facts.last_write <= replaced.given_up;
+}
+
+// A volume from a time when the ensemble had one voter leads by itself, and looks like an original
+// that has gone on. So it does not count against a successor that has several voters.
+bool OriginalPrevails(const EnsembleSummary& original, const EnsembleSummary& copy) {
+  return original.voters > 1 || copy.voters <= 1;
+}
+
+Rivalry JudgeSuccessorOf(const EnsembleSummary& own, const OwnFacts& facts,
+                         const EnsembleSummary& successor, const Predecessor& replaced) {
+  if (successor.lineage.stopped_for) return Rivalry::kGoOn;
+  if (HasOriginalGoneOn(replaced, facts) && !Is(model::Mutant::kCopyReplacesOriginal)) {
+    if (OriginalPrevails(own, successor)) return Rivalry::kExposeCopy;
+    return successor.has_leader ? Rivalry::kStop : Rivalry::kGoOn;
+  }
+  if (IsGivenUp(replaced, facts) || Is(model::Mutant::kLaterWritesGivenUp)) return Rivalry::kYield;
+  return Is(model::Mutant::kRivalGoesOn) ? Rivalry::kGoOn : Rivalry::kStop;
+}
+
+// These are what two successors remember of one ensemble.
+struct SharedPredecessor {
+  const Predecessor* own;
+  const Predecessor* other;
+};
+
+std::optional<SharedPredecessor> FindShared(const EnsembleSummary& own,
+                                            const EnsembleSummary& other) {
+  for (const Predecessor& one : own.lineage.predecessors) {
+    if (const Predecessor* same = FindPredecessor(other, one.cluster, one.founded))
+      return SharedPredecessor{&one, same};
+  }
+  return std::nullopt;
+}
+
+// Orders two ensembles of which neither has replaced the other. The order is the same for both.
+bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
+              const std::optional<SharedPredecessor>& shared) {
+  // If both were built on the same data directory, one of them was built on a copy.
+  if (shared && shared->own->source == shared->other->source &&
+      shared->own->source_end != shared->other->source_end) {
+    return shared->own->source_end > shared->other->source_end;
+  }
+  const auto rank = [](const EnsembleSummary& one, const EnsembleSummary& rival) {
+    return std::tuple(one.voters, model::IsOrReplaces(one.lineage.cluster, rival.lineage.cluster),
+                      one.has_writes, one.lineage.cluster);
+  };
+  return rank(own, other) > rank(other, own);
+}
+
+}  // namespace
+
+Rivalry JudgeRival(const EnsembleSummary& own, const OwnFacts& facts,
+                   const EnsembleSummary& other) {
+  if (const Predecessor* replaced = FindPredecessor(other, own))
+    return JudgeSuccessorOf(own, facts, other, *replaced);
+  if (FindPredecessor(own, other) != nullptr) {
+    const bool is_exposed = other.exposed_copy == own.lineage.cluster && other.has_leader;
+    return is_exposed && OriginalPrevails(other, own) ? Rivalry::kStop : Rivalry::kGoOn;
+  }
+  const std::optional<SharedPredecessor> shared = FindShared(own, other);
+  const bool has_same_founding =
+      own.founded == other.founded && model::AreRelated(own.lineage.cluster, other.lineage.cluster);
+  if (!shared && !has_same_founding) return Rivalry::kUnrelated;
+  if (!other.has_leader || !facts.is_member || Prevails(own, other, shared)) return Rivalry::kGoOn;
+  // A successor to which nobody has written stands for its source, which the other's command may
+  // have given up.
+  const bool is_given_up = shared && !facts.last_write &&
+                           shared->own->source != shared->other->source &&
+                           HasStorage(shared->other->members, shared->own->source) &&
+                           shared->own->source_end <= shared->other->given_up;
+  return is_given_up ? Rivalry::kYield : Rivalry::kStop;
+}
+
+std::vector<std::string> AddressesToWarn(const model::Lineage& lineage,
+                                         const model::Membership& members) {
+  const auto is_removed = [&](const model::Member& former) {
+    return !former.peer_address.empty() &&
+           std::ranges::none_of(members.members, [&](const model::Member& member) {
+             return base::SameAddress(member.peer_address, former.peer_address);
+           });
+  };
+  std::vector<std::string> addresses;
+  for (const Predecessor& replaced : lineage.predecessors) {
+    size_t voters = 0;
+    std::vector<std::string> removed;
+    for (const model::Member& former : replaced.members.members) {
+      if (former.role != model::Member::Role::kVoter && !former.becomes_voter) continue;
+      ++voters;
+      if (former.storage != replaced.source && is_removed(former))
+        removed.push_back(former.peer_address);
+    }
+    if (2 * removed.size() <= voters) continue;
+    for (const std::string& address : removed) {
+      if (std::ranges::count(addresses, address) == 0) addresses.push_back(address);
+    }
+  }
+  return addresses;
+}
+
+}  // namespace pando::lifecycle
