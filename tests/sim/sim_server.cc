@@ -262,6 +262,7 @@ void SimServer::Start() {
   recovered.cluster = cluster_;
   recovered.lineage = store::ReadLineage(disk_.get()).value();
   recovered.unfinished = started->unfinished;
+  recovered.yielded_to = started->yielded_to;
   recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,

@@ -12,6 +12,7 @@
 #include "cli/doctor/wording.h"
 #include "cli/ensemble/comparison.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/ensemble/recovery_plan.h"
 
 namespace pando::cli::doctor {
 namespace {
@@ -229,7 +230,8 @@ Findings CheckMembers(const Examination& examination) {
         const v1::ServerState& server = one.status.server();
         return server.has_unfinished_successor() || server.rival_cluster_id() != 0;
       });
-  if (examination.members.empty() || waits_for_command) return findings;
+  const bool has_rivals = !CommandsThatDecide(examination.survey).empty();
+  if (examination.members.empty() || waits_for_command || has_rivals) return findings;
   if (const auto finding = JudgeMajority(examination)) findings.push_back(*finding);
   for (const MemberState& member : examination.members) {
     if (const auto finding = JudgeMember(member, examination.leader != 0)) {

@@ -174,6 +174,7 @@ ServerCall SuccessionSteps::FollowCall(int64_t id, uint64_t storage) const {
   v1::FollowSuccessorRequest request;
   request.set_storage_id(storage);
   request.set_successor_id(successor_);
+  if (stage_ == Stage::kFinishing) request.set_source_storage_id(Planned(first_).storage_id());
   return {id, std::move(request)};
 }
 

@@ -85,6 +85,7 @@ struct FinishSuccessor {
 struct FollowSuccessor {
   model::StorageId storage;
   model::ClusterId successor;
+  model::StorageId source = {};
 };
 
 // Returns this server's watches, except those of the ZooKeeper port, as InspectedWatches.

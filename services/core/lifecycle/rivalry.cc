@@ -37,7 +37,8 @@ bool HasOriginalGoneOn(const Predecessor& replaced, const OwnFacts& facts) {
     return peer.storage == replaced.source && peer.start != replaced.source_start;
   };
   const auto is_further = [&](const io::PeerPosition& peer) {
-    return peer.storage == replaced.source && peer.revision > replaced.source_end.revision;
+    return peer.storage == replaced.source &&
+           (peer.revision > replaced.source_end.revision || peer.start > replaced.source_start);
   };
   return facts.storage == replaced.source ||
          std::ranges::any_of(facts.connected, is_other_process) ||
@@ -87,6 +88,16 @@ std::optional<SharedPredecessor> FindShared(const EnsembleSummary& own,
   return std::nullopt;
 }
 
+// An ensemble that was restored on an empty server has no record of what it has replaced, and its
+// root is that of the backup. So two foundings are only proven if both records go back to one id.
+bool MayBeOfOneLine(const EnsembleSummary& own, const EnsembleSummary& other) {
+  const auto oldest = [](const model::Lineage& lineage) {
+    return lineage.predecessors.empty() ? lineage.cluster : lineage.predecessors.back().cluster;
+  };
+  return model::AreRelated(own.lineage.cluster, other.lineage.cluster) &&
+         (own.founded == other.founded || oldest(own.lineage) != oldest(other.lineage));
+}
+
 // Orders two ensembles of which neither has replaced the other. The order is the same for both.
 bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
               const std::optional<SharedPredecessor>& shared) {
@@ -95,11 +106,15 @@ bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
       shared->own->source_end != shared->other->source_end) {
     return shared->own->source_end > shared->other->source_end;
   }
-  const auto rank = [](const EnsembleSummary& one, const EnsembleSummary& rival) {
-    return std::tuple(one.voters, model::IsOrReplaces(one.lineage.cluster, rival.lineage.cluster),
+  // The command that has seen more of the shared predecessor was not the earlier one.
+  const auto rank = [](const EnsembleSummary& one, const Predecessor* replaced,
+                       const EnsembleSummary& rival) {
+    return std::tuple(one.voters, replaced != nullptr ? replaced->given_up : model::LogPosition(),
+                      model::IsOrReplaces(one.lineage.cluster, rival.lineage.cluster),
                       one.has_writes, one.lineage.cluster);
   };
-  return rank(own, other) > rank(other, own);
+  return rank(own, shared ? shared->own : nullptr, other) >
+         rank(other, shared ? shared->other : nullptr, own);
 }
 
 }  // namespace
@@ -113,9 +128,7 @@ Rivalry JudgeRival(const EnsembleSummary& own, const OwnFacts& facts,
     return is_exposed && OriginalPrevails(other, own) ? Rivalry::kStop : Rivalry::kGoOn;
   }
   const std::optional<SharedPredecessor> shared = FindShared(own, other);
-  const bool has_same_founding =
-      own.founded == other.founded && model::AreRelated(own.lineage.cluster, other.lineage.cluster);
-  if (!shared && !has_same_founding) return Rivalry::kUnrelated;
+  if (!shared && !MayBeOfOneLine(own, other)) return Rivalry::kUnrelated;
   if (!other.has_leader || !facts.is_member || Prevails(own, other, shared)) return Rivalry::kGoOn;
   // A successor to which nobody has written stands for its source, which the other's command may
   // have given up.

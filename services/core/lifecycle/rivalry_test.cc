@@ -95,6 +95,8 @@ TEST_F(RivalryTest, EachSignThatTheOriginalHasGoneOnExposesACopy) {
   facts_.connected.clear();
   facts_.positions[0].revision = model::Revision(51);
   EXPECT_EQ(Judge(), kExposeCopy);
+  facts_.positions = {{source, model::StartCount(10), model::Revision(50)}};
+  EXPECT_EQ(Judge(), kExposeCopy);
   facts_ = plain;
   facts_.members.members[0].storage = model::StorageId(201);
   EXPECT_EQ(Judge(), kExposeCopy);
@@ -122,6 +124,22 @@ TEST_F(RivalryTest, AnotherFoundingWithTheSameIdIsUnrelated) {
   ++old_.founded;
   EXPECT_EQ(Judge(), kUnrelated);
   EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, old_), kUnrelated);
+}
+
+TEST_F(RivalryTest, ABackupOfAnotherFoundingOnAnEmptyServerIsOfTheSameLine) {
+  successor_.lineage.predecessors.clear();
+  ++successor_.founded;
+  EXPECT_EQ(Judge(), kGoOn);
+  EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, old_), kStop);
+}
+
+TEST_F(RivalryTest, AnEarlierRehearsalStopsForALaterRecoveryOnAnotherServer) {
+  model::EnsembleSummary later = SuccessorOf(2, 2);
+  later.lineage.predecessors[0].given_up = At(3, 60);
+  successor_.has_writes = true;
+  const OwnFacts written{.is_member = true, .last_write = At(103, 9'000)};
+  EXPECT_EQ(JudgeRival(successor_, written, later), kStop);
+  EXPECT_EQ(JudgeRival(later, written, successor_), kGoOn);
 }
 
 TEST_F(RivalryTest, OfTwoSuccessorsTheSmallerOneYieldsOnlyWithoutWrites) {

@@ -103,6 +103,7 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
       recovered_last(recovered->raft.previous + recovered->raft.entries.size()),
       last_recovered_write(LastWrite(recovered->raft.entries)),
       succession_error(recovered->succession_error),
+      yielded_to(recovered->yielded_to),
       raft(RaftConfig(options),
            TakeLog(recovered,
                    lifecycle::FirstMembership(options, stored, adapters.peers != nullptr)),

@@ -149,6 +149,7 @@ class Context {
   // The index of the last command in the log at the start; none if the log had no command.
   const model::Revision last_recovered_write;
   const std::string succession_error;  // as in Recovered
+  const model::StorageId yielded_to;   // as in Recovered
 
   raft::Raft raft;
   AppliedState state;

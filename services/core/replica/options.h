@@ -98,6 +98,9 @@ struct Recovered {
   model::Lineage lineage = {};
   // This is set if this start has built a successor. It has the order for that.
   std::optional<model::Succession> unfinished = std::nullopt;
+  // This is set if this start has set the data aside for an unfinished successor, and is the data
+  // directory that has built that successor.
+  model::StorageId yielded_to = {};
 };
 
 // The adapters that a replica uses. All must outlive it.

@@ -61,7 +61,13 @@ struct Succession {
 };
 
 // This server's ensemble has a successor, from which the server is to get its data.
-struct Superseded {};
+struct Superseded {
+  // This is set if the successor is unfinished. It is the data directory that has built it.
+  StorageId source = {};
+};
+
+// The successor for which this server has just set its data aside was abandoned.
+struct SuccessorAbandoned {};
 
 // The server starts again on what its data directory says, which is not what it is running as.
 struct Reload {
@@ -69,7 +75,8 @@ struct Reload {
 };
 
 // The first alternative is an ordinary start.
-using RestartCause = std::variant<std::monostate, Damage, Succession, Superseded, Reload>;
+using RestartCause =
+    std::variant<std::monostate, Damage, Succession, Superseded, Reload, SuccessorAbandoned>;
 
 }  // namespace pando::model
 

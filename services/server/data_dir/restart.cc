@@ -98,6 +98,8 @@ std::string DescribeCause(const model::RestartCause& cause) {
                         succession->upload != 0 ? "restore`" : "recover-quorum`");
   }
   if (const auto* reload = std::get_if<model::Reload>(&cause)) return reload->why;
+  if (std::holds_alternative<model::SuccessorAbandoned>(cause))
+    return "the restore for which this server has set its data aside was abandoned";
   return std::holds_alternative<model::Superseded>(cause)
              ? "the ensemble has a successor"
              : "the data that was set aside can be read again";
@@ -120,14 +122,17 @@ std::string EncodeCause(const model::RestartCause& cause) {
     out.Varint(succession->above.value());
     out.Varint(succession->term.value());
     out.Bytes(codec::EncodeMembership(succession->members));
+  } else if (const auto* superseded = std::get_if<model::Superseded>(&cause)) {
+    out.Varint(superseded->source.value());
   }
   return bytes;
 }
 
 bool DecodeCause(std::string_view bytes, model::RestartCause* cause) {
   base::Reader in(bytes);
-  const std::array<model::RestartCause, 5> kinds = {std::monostate(), Damage(), model::Succession(),
-                                                    model::Superseded(), model::Reload()};
+  const std::array<model::RestartCause, 6> kinds = {
+      std::monostate(),    Damage(),        model::Succession(),
+      model::Superseded(), model::Reload(), model::SuccessorAbandoned()};
   const uint64_t kind = in.Varint();
   if (kind >= kinds.size()) return false;
   model::RestartCause read = kinds[kind];
@@ -145,6 +150,8 @@ bool DecodeCause(std::string_view bytes, model::RestartCause* cause) {
     succession->above = model::Revision(in.Varint());
     succession->term = model::Term(in.Varint());
     if (!codec::DecodeMembership(in.Bytes(), &succession->members)) return false;
+  } else if (auto* superseded = std::get_if<model::Superseded>(&read)) {
+    superseded->source = model::StorageId(in.Varint());
   }
   if (in.done()) *cause = std::move(read);
   return in.done();

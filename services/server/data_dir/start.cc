@@ -387,6 +387,7 @@ absl::StatusOr<Opened> OpenDataDir(const Config& config, OpenOptions options) {
   opened.may_put_back = facts.may_put_back;
   opened.recovered.set_aside = started->set_aside;
   opened.recovered.unfinished = started->unfinished;
+  opened.recovered.yielded_to = started->yielded_to;
   if (const auto lineage = store::ReadLineage(opened.disk.get()); lineage.ok()) {
     opened.recovered.lineage = *lineage;
   } else {

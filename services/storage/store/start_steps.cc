@@ -44,6 +44,10 @@ StartStep NextStartStep(const StartFacts& facts, const StartFindings& found) {
   const bool is_unfinished = !facts.before_unfinished.empty();
   if (is_unfinished && (!found.built || found.damage)) return kAbandonSuccessor;
   if (facts.has_scratch && !is_unfinished) return kDeleteScratch;
+  if (std::holds_alternative<model::SuccessorAbandoned>(found.cause) &&
+      !facts.set_aside.predecessors.empty()) {
+    return kAbandonSuccessor;
+  }
   if (found.is_loaded) return kServe;
   return found.damage ? StepAfterDamage(facts, found, found.damage->part)
                       : StepBeforeLoading(facts, found);

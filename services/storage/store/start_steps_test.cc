@@ -32,6 +32,10 @@ TEST(StartSteps, FollowFromTheFactsAndTheFindings) {
       {unfinished, {.built = model::Succession()}, kLoad},
       {unfinished, {.built = model::Succession(), .is_loaded = true}, kServe},
       {unfinished, {.built = model::Succession(), .damage = tree}, kAbandonSuccessor},
+      {{.set_aside = {.predecessors = {"before-recovery-1"}}},
+       {.cause = model::SuccessorAbandoned()},
+       kAbandonSuccessor},
+      {{}, {.cause = model::SuccessorAbandoned()}, kLoad},
       // These are restarts for damage.
       {{}, {.cause = log}, kLoad},
       {{}, {.cause = tree}, kVerifyTree},

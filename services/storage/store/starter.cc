@@ -29,7 +29,7 @@ class Starter {
       const StartStep step = NextStartStep(*facts, found_);
       PANDO_RETURN_IF_ERROR(Take(step, *facts));
       if (step == StartStep::kServe)
-        return Started{*facts, ClusterOf(facts->set_aside), found_.built};
+        return Started{*facts, ClusterOf(facts->set_aside), found_.built, yielded_to_};
     }
   }
 
@@ -49,6 +49,7 @@ class Starter {
   const base::WallTime now_;
   StartFindings found_;
   absl::Status load_error_;
+  model::StorageId yielded_to_;
   // A running server restarts for its log only if that lacks entries which it has acknowledged, as
   // an old copy does. No check of the files can refute that.
   bool lacks_entries_ = false;
@@ -61,11 +62,15 @@ absl::Status Starter::Take(StartStep step, const StartFacts& facts) {
     case StartStep::kBecomeSuccessor:
       return BecomeSuccessor(NewPredecessorDir(facts.set_aside, now_));
     case StartStep::kYieldToSuccessor:
+      yielded_to_ = std::get<model::Superseded>(found_.cause).source;
       return Move(step, {.out = NewPredecessorDir(facts.set_aside, now_)});
     case StartStep::kAbandonSuccessor:
       found_.built.reset();
       loader_.OnSuccessionFailed(absl::AbortedError("no command has finished the successor"));
-      return Move(step, {.out = kDiscardedDir, .in = facts.before_unfinished});
+      return Move(step,
+                  {.out = kDiscardedDir,
+                   .in = facts.before_unfinished.empty() ? facts.set_aside.predecessors.front()
+                                                         : facts.before_unfinished});
     case StartStep::kDeleteScratch:
       return disk_->DeleteTree(kScratchDir);
     case StartStep::kInspectStandIn:

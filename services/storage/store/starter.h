@@ -57,6 +57,8 @@ struct Started {
   std::optional<model::ClusterId> set_aside;
   // This is set if the start has built a successor, which is unfinished until StoreLineage.
   std::optional<model::Succession> unfinished;
+  // This is model::Superseded::source, if the start has set the data aside for that cause.
+  model::StorageId yielded_to;
 };
 
 struct StartOptions {

@@ -118,6 +118,28 @@ class Succession(DoctorCase):
         self.assert_served("written afterwards")
         self.assertEqual([aside(server) for server in self.servers], [[], [], []])
 
+    def test_a_server_that_was_emptied_for_an_abandoned_restore_puts_its_data_back(self):
+        *running, absent = self.servers
+        absent.stop()
+        for server in running:
+            server.stop()
+            server.spawn(env=self.faulty(FAULT_SYNC_FILE=str(self.folder / f"slow-{server.id}")))
+        self.succeeds("set", "/state", "acknowledged", at=running)
+        for server in running:
+            (self.folder / f"slow-{server.id}").write_text("pandod 200")
+        command = self.restore_in_background(harness.BEYOND_DEADLINE_S)
+        harness.wait_until(lambda: all("restarting to replace" in one.log() for one in running),
+                           "the restart of both servers")
+        command.kill()
+        for server in running:
+            (self.folder / f"slow-{server.id}").unlink()
+        (first,) = [one for one in running if "has run `pando restore`" in one.log()]
+        first.kill()
+        first.spawn()
+        harness.wait_until(lambda: {state_of(one) for one in running} == {"acknowledged"},
+                           "the old ensemble")
+        self.assertEqual([aside(server) for server in running], [[], []])
+
     def test_a_command_that_is_repeated_at_once_waits_for_the_unfinished_one(self):
         self.interrupt_restore()
         self.pando("restore", "--yes", self.backup)

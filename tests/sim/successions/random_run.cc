@@ -42,6 +42,7 @@ class RandomRun {
 
   // These need a whole ensemble.
   void MissRestore();
+  void InterruptRestore();
   void Rehearse();
   void MountOldVolume();
   // These do not.
@@ -64,11 +65,12 @@ SuccessionTotals RandomRun::Run() {
   for (uint64_t round = rng_.Between(2, 4); round > 0; --round) {
     world_.SetWriting(rng_.Chance(700));
     if (rng_.Chance(400)) KeepVolume(AnyHost());
-    const uint64_t opening = rng_.Below(6);
+    const uint64_t opening = rng_.Below(8);
     if (opening == 0) MissRestore();
     if (opening == 1) Rehearse();
     if (opening == 2) MountOldVolume();
-    for (uint64_t step = rng_.Between(opening < 3 ? 0 : 1, 4); step > 0; --step) {
+    if (opening == 3) InterruptRestore();
+    for (uint64_t step = rng_.Between(opening < 4 ? 0 : 1, 4); step > 0; --step) {
       const uint64_t kind = rng_.Below(10);
       kind < 4 ? Restore() : kind < 6 ? LoseMajority() : StrikeHost();
       if (rng_.Chance(300)) world_.SetWriting(rng_.Chance(700));
@@ -130,6 +132,19 @@ void RandomRun::MissRestore() {
   }
   if (world_.Settle() != 0)
     FailInvariant("rule 1: a host that was merely off has not come back by itself");
+}
+
+void RandomRun::InterruptRestore() {
+  const uint64_t running = AnyHost();
+  if (rng_.Chance(600)) world_.PowerOff(After(running));
+  world_.RunFor(std::chrono::seconds(3));
+  const uint64_t at_call = rng_.Between(1, 2);
+  RunCommand({.declares_lost = false, .before_call = [at_call](SimCommand* command, uint64_t call) {
+                if (call == at_call) command->Interrupt();
+              }});
+  world_.RunFor(std::chrono::seconds(16));
+  if (!world_.WriteAt(running))
+    FailInvariant("rule 3: an interrupted restore has left the servers without a leader");
 }
 
 // The copy gets its route after its original has gone on, and perhaps while that is off.

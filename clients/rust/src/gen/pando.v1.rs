@@ -852,6 +852,10 @@ pub struct FollowSuccessorRequest {
     /// Cluster id of the successor.
     #[prost(fixed64, tag = "3")]
     pub successor_id: u64,
+    /// For a successor that is unfinished: the storage id that its server had before. A call from that
+    /// data directory shows that the successor was abandoned, and this server then puts its data back.
+    #[prost(fixed64, tag = "4")]
+    pub source_storage_id: u64,
 }
 /// Confirms that the server belongs to the successor, or is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

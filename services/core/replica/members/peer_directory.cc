@@ -272,6 +272,9 @@ io::Refusal PeerDirectory::RefusalOfOldCopy(const io::PeerHello& hello) const {
 void PeerDirectory::OnOpened(io::PeerOpened opened) {
   const io::PeerHello& hello = opened.hello;
   if (!hello.id || !hello.storage) return;
+  // The source of the successor runs on its old data again, so the successor will never call.
+  if (hello.storage == ctx_.yielded_to && !ctx_.state.cluster() && !ctx_.shutting_down())
+    return ctx_.Restart(model::SuccessorAbandoned{});
   const bool is_of_same_line = rivals_.Meet(hello.ensemble);
   if (ctx_.stopped() || (hello.id == ctx_.options.id && !is_of_same_line)) return;
   const auto refuse = [&](std::string detail) {

@@ -83,7 +83,7 @@ void Successions::Follow(const io::FollowSuccessor& follow, const Responder& res
     obstacle = "this server's --cluster-id names another ensemble";
   }
   if (follow.storage != ctx_.options.storage) obstacle = kOtherDirectory;
-  Order(model::Superseded{}, obstacle, responder);
+  Order(model::Superseded{follow.source}, obstacle, responder);
 }
 
 void Successions::Order(model::RestartCause cause, std::string_view obstacle,

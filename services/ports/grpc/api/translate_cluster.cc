@@ -167,7 +167,8 @@ model::Error FromProto(const v1::FinishSuccessorRequest& in, io::FinishSuccessor
 
 model::Error FromProto(const v1::FollowSuccessorRequest& in, io::FollowSuccessor* out) {
   if (in.successor_id() == 0) return InvalidArgument("successor_id must be set");
-  *out = {model::StorageId(in.storage_id()), model::ClusterId(in.successor_id())};
+  *out = {model::StorageId(in.storage_id()), model::ClusterId(in.successor_id()),
+          model::StorageId(in.source_storage_id())};
   return {};
 }
 

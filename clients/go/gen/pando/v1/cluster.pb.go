@@ -2581,9 +2581,12 @@ type FollowSuccessorRequest struct {
 	// without data and without --cluster-id then trusts the successor.
 	StorageId uint64 `protobuf:"fixed64,2,opt,name=storage_id,json=storageId,proto3" json:"storage_id,omitempty"`
 	// Cluster id of the successor.
-	SuccessorId   uint64 `protobuf:"fixed64,3,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	SuccessorId uint64 `protobuf:"fixed64,3,opt,name=successor_id,json=successorId,proto3" json:"successor_id,omitempty"`
+	// For a successor that is unfinished: the storage id that its server had before. A call from that
+	// data directory shows that the successor was abandoned, and this server then puts its data back.
+	SourceStorageId uint64 `protobuf:"fixed64,4,opt,name=source_storage_id,json=sourceStorageId,proto3" json:"source_storage_id,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *FollowSuccessorRequest) Reset() {
@@ -2633,6 +2636,13 @@ func (x *FollowSuccessorRequest) GetStorageId() uint64 {
 func (x *FollowSuccessorRequest) GetSuccessorId() uint64 {
 	if x != nil {
 		return x.SuccessorId
+	}
+	return 0
+}
+
+func (x *FollowSuccessorRequest) GetSourceStorageId() uint64 {
+	if x != nil {
+		return x.SourceStorageId
 	}
 	return 0
 }
@@ -3262,12 +3272,13 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x11last_log_revision\x18\x04 \x01(\x03R\x0flastLogRevision\x120\n" +
 	"\x14replaced_storage_ids\x18\x05 \x03(\x06R\x12replacedStorageIds\"K\n" +
 	"\x17FinishSuccessorResponse\x120\n" +
-	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8b\x01\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xb7\x01\n" +
 	"\x16FollowSuccessorRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
 	"\n" +
 	"storage_id\x18\x02 \x01(\x06R\tstorageId\x12!\n" +
-	"\fsuccessor_id\x18\x03 \x01(\x06R\vsuccessorId\"K\n" +
+	"\fsuccessor_id\x18\x03 \x01(\x06R\vsuccessorId\x12*\n" +
+	"\x11source_storage_id\x18\x04 \x01(\x06R\x0fsourceStorageId\"K\n" +
 	"\x17FollowSuccessorResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8b\x01\n" +
 	"\n" +
