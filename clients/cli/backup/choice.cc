@@ -12,7 +12,7 @@
 namespace pando::cli {
 namespace {
 
-// Returns true if `later` makes `backup` an earlier one of its line.
+// Returns true if `later` makes `backup` an earlier one of the same ensemble.
 bool Supersedes(const StoredBackup& later, const StoredBackup& backup) {
   const auto rank = [](const StoredBackup& one) {
     return std::tuple(one.ancestry.ok() ? one.ancestry->revision.value() : 0, one.name.time,
@@ -23,10 +23,27 @@ bool Supersedes(const StoredBackup& later, const StoredBackup& backup) {
   if (!later.ancestry.ok() || !backup.ancestry.ok())
     return !later.ancestry.ok() && !backup.ancestry.ok() &&
            later.name.cluster == backup.name.cluster;
-  if (CheckIsAncestor(*backup.ancestry, *later.ancestry).ok()) return true;
-  // An ensemble that still saves backups after its successor has not been replaced by it: the
-  // successor was a rehearsal, or was given up. A wrong clock can thus only cause a question.
-  return IsOfPredecessor(*backup.ancestry, *later.ancestry) && backup.name.time <= later.name.time;
+  return CheckIsAncestor(*backup.ancestry, *later.ancestry).ok();
+}
+
+// Returns true if the job that has saved `backup` has later saved `later` from a restored ensemble.
+// An ensemble that still saves backups after its successor has not been replaced by it: the
+// successor was a rehearsal, or was given up. A wrong clock can thus only cause a question.
+bool ContinuesAfterRestore(const StoredBackup& later, const StoredBackup& backup) {
+  return later.ancestry.ok() && IsOfPredecessor(*backup.ancestry, *later.ancestry) &&
+         later.ancestry->revision > backup.ancestry->revision &&
+         later.name.tag == backup.name.tag && later.name.time >= backup.name.time;
+}
+
+// Returns true if a restored ensemble has taken the place of the one whose last backup is `newest`.
+// The contents do not tell that from a rehearsal, so the backups must go on under each of its tags.
+bool IsReplaced(const StoredBackup& newest, const std::vector<StoredBackup>& backups) {
+  if (!newest.ancestry.ok()) return false;
+  return std::ranges::all_of(backups, [&](const StoredBackup& backup) {
+    if (&backup != &newest && !Supersedes(newest, backup)) return true;
+    return std::ranges::any_of(
+        backups, [&](const StoredBackup& later) { return ContinuesAfterRestore(later, backup); });
+  });
 }
 
 std::string DescribeStored(const StoredBackup& backup) {
@@ -43,12 +60,25 @@ std::string DoubtAboutLine(const StoredBackup& newest, const RestoreTarget& targ
   const model::ClusterId cluster = newest.ancestry->cluster;
   if (target.cluster != 0 && !NameOneEnsemble(cluster.value(), target.cluster))
     return "has no backup that `pando backup` has saved of this ensemble";
-  if (target.has_data && !model::IsOrReplaces(model::ClusterId(target.cluster), cluster))
+  if (!target.founding) return "";
+  if (!model::IsOrReplaces(model::ClusterId(target.cluster), cluster))
     return "ends with the backups of a restored ensemble that is not the one of these servers";
-  return "";
+  if (IsOfFounding(*newest.ancestry, target)) return "";
+  return target.founding->time ? "has the backups of another founding than the servers' data, as "
+                                 "after they were set up again"
+                               : "may have the backups of another founding than the servers' data, "
+                                 "which cannot be read";
 }
 
 }  // namespace
+
+bool IsOfFounding(const Ancestry& backup, const RestoreTarget& target) {
+  const Founding& founding = target.founding.value();
+  if (founding.time == backup.founded) return true;
+  // A restore may have brought the data of another founding into the same data directories.
+  if (founding.time && backup.cluster.value() != target.cluster) return false;
+  return std::ranges::find_first_of(backup.storages, founding.storages) != backup.storages.end();
+}
 
 absl::StatusOr<std::string> ChooseBackup(const std::string& folder,
                                          std::vector<StoredBackup> backups,
@@ -64,19 +94,18 @@ absl::StatusOr<std::string> ChooseBackup(const std::string& folder,
   for (const StoredBackup& backup : backups) {
     const auto is_later = [&](const StoredBackup& other) { return Supersedes(other, backup); };
     if (std::ranges::any_of(backups, is_later)) continue;
-    newest.push_back(&backup);
+    if (!IsReplaced(backup, backups)) newest.push_back(&backup);
     descriptions.push_back(DescribeStored(backup));
   }
   const std::string doubt =
-      newest.size() == 1
-          ? DoubtAboutLine(*newest.front(), target)
-          : "has several lines of backups, as after an ensemble was set up again, and the latest "
-            "one may be empty";
+      newest.size() == 1 ? DoubtAboutLine(*newest.front(), target)
+                         : "has several lines of backups, as after an ensemble was set up again or "
+                           "a restore was rehearsed, and the latest one may be empty";
   if (doubt.empty()) return newest.front()->path;
   return absl::FailedPreconditionError(
       absl::StrCat("nothing was changed, because ", folder, " ", doubt,
                    ". Name a file; `pando snapshot inspect` shows how many nodes it has. The "
-                   "newest of each line: ",
+                   "newest of each ensemble: ",
                    absl::StrJoin(descriptions, "; ")));
 }
 

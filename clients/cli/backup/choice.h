@@ -7,6 +7,7 @@
 #define PANDO_CLIENTS_CLI_BACKUP_CHOICE_H_
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,15 +23,27 @@ struct StoredBackup {
   absl::StatusOr<Ancestry> ancestry;
 };
 
+// These facts tell the servers' data from that of another founding with its cluster id.
+struct Founding {
+  // This is the root's ctime. It is nullopt if the servers do not let it be read.
+  std::optional<base::WallTime> time;
+  std::vector<model::StorageId> storages;
+};
+
 // These are the servers that are to be restored.
 struct RestoreTarget {
   // This is the id in their data, or else in their configuration. It is 0 if neither has one.
   uint64_t cluster = 0;
-  bool has_data = false;
+  // This is nullopt if they have no data.
+  std::optional<Founding> founding;
 };
 
+// Returns true if `backup` is proven to be of the same founding as the servers' data.
+// REQUIRES: the servers have data.
+bool IsOfFounding(const Ancestry& backup, const RestoreTarget& target);
+
 // Returns the path of the newest backup. FAILED_PRECONDITION: the operator has to name a file, and
-// the message lists the newest of each line. `folder` is for that message.
+// the message lists the newest of each ensemble, restored or not. `folder` is for that message.
 absl::StatusOr<std::string> ChooseBackup(const std::string& folder,
                                          std::vector<StoredBackup> backups,
                                          const RestoreTarget& target);

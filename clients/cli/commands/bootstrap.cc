@@ -3,6 +3,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/doctor/folder_withdrawals.h"
 #include "cli/ensemble/ensemble_status.h"
 
 namespace pando::cli {
@@ -15,6 +16,7 @@ absl::Status Bootstrap(const Globals& globals) {
   const bool founds = before.header().cluster_id() == 0;
   v1::BootstrapResponse response;
   if (founds) {
+    PANDO_RETURN_IF_ERROR(doctor::CheckServersHaveWithdrawals(connection, globals.profile));
     PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRepeatableWrite,
                                           &v1::ClusterService::Stub::Bootstrap,
                                           v1::BootstrapRequest(), &response));

@@ -11,6 +11,7 @@
 #include "cli/commands/command.h"
 #include "cli/doctor/checks.h"
 #include "cli/doctor/first_backup.h"
+#include "cli/doctor/folder_withdrawals.h"
 #include "cli/doctor/usage.h"
 
 namespace pando::cli {
@@ -72,6 +73,7 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
     return Verdict(waits);
   }
   if (wanted->contains("access")) ExamineTree(connection, &*examination);
+  examination->folder_withdrawals = ReadWithdrawalsBeside(globals.profile);
   Report report = RunChecks(*examination, *wanted);
   const auto top = static_cast<size_t>(arguments.top);
   if (wanted->contains(kNamespacesCheck)) CheckNamespaces(&connection, *examination, &report);

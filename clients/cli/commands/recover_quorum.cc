@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/confirmation.h"
+#include "cli/doctor/folder_withdrawals.h"
 #include "cli/ensemble/recovery_plan.h"
 #include "cli/ensemble/succession.h"
 #include "cli/ensemble/survey.h"
@@ -48,6 +49,7 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
   if (!declared_lost.ok()) return declared_lost.status();
   const absl::StatusOr<RecoveryPlan> plan = FetchRecoveryPlan(globals, *declared_lost);
   if (!plan.ok()) return plan.status();
+  PANDO_RETURN_IF_ERROR(doctor::CheckServersHaveWithdrawals(globals.Connect(), globals.profile));
   std::fputs(RecoveryPlanText(*plan).c_str(), stderr);
   if (!arguments.yes) PANDO_RETURN_IF_ERROR(ConfirmRecovery(globals, *declared_lost, *plan));
 

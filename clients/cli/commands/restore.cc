@@ -148,10 +148,11 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
     return absl::OkStatus();
   }
   if (arguments.if_empty) PANDO_RETURN_IF_ERROR(CheckAllEmpty(*plan));
-  const absl::StatusOr<BackupSource> backup =
-      BackupSource::Open(arguments.from, {IntendedCluster(*plan), plan->cluster() != 0});
+  const Connection connection = globals.ConnectWithoutRoot();
+  const RestoreTarget target = {IntendedCluster(*plan), doctor::AskFounding(connection, *plan)};
+  const absl::StatusOr<BackupSource> backup = BackupSource::Open(arguments.from, target);
   if (!backup.ok()) return backup.status();
-  const auto warnings = doctor::WarnOfRestore(globals.ConnectWithoutRoot(), *plan, *backup);
+  const auto warnings = doctor::WarnOfRestore(connection, globals.profile, *plan, target, *backup);
   if (!warnings.ok()) return warnings.status();
   std::fputs((RestorePlanText(*plan, *backup) + *warnings).c_str(), stderr);
   if (!arguments.yes && !arguments.if_empty) {

@@ -15,6 +15,7 @@
 #include "cli/doctor/tree_access.h"
 #include "cli/ensemble/survey.h"
 #include "model/sequence.h"
+#include "model/withdrawal.h"
 
 namespace pando::cli::doctor {
 
@@ -78,6 +79,8 @@ struct Examination {
   std::vector<ServerState> servers;             // by id
   std::vector<MissingServer> missing;
   absl::StatusOr<TreeAccess> tree = TreeAccess();  // Only ExamineTree fills this in.
+  // These are in the file beside the profile. The caller of Examine fills them in.
+  absl::StatusOr<model::Withdrawals> folder_withdrawals = model::Withdrawals();
   bool move_is_reversible = false;
   bool is_adopted = false;  // `pando init --adopt` has taken on servers that replace ZooKeepers
   std::vector<model::HighSequence> high_sequences;

@@ -10,9 +10,12 @@
 #include "absl/strings/str_replace.h"
 #include "acl/scheme.h"
 #include "acl/withdrawal.h"
+#include "cli/doctor/examination.h"
+#include "cli/doctor/folder_withdrawals.h"
 #include "cli/doctor/tree_access.h"
 #include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/output/output.h"
 #include "cli/subtree/reads.h"
 #include "codec/record.h"
 #include "codec/snapshot.h"
@@ -113,12 +116,43 @@ bool WithdrawsCaOfServer(const model::Withdrawals& all, const ConnectionOptions&
       });
 }
 
+// The plan itself says if the backup has an unrelated cluster id.
+std::string WarnOfOtherFounding(const RestoreTarget& target, const BackupSource& backup) {
+  if (!target.founding || !target.founding->time) return "";
+  const absl::StatusOr<Ancestry> ancestry =
+      ReadAncestry([&](const TakeBytes& take) { return backup.Read(take); });
+  if (!ancestry.ok() || !AreRelated(ancestry->cluster.value(), target.cluster) ||
+      IsOfFounding(*ancestry, target)) {
+    return "";
+  }
+  return absl::StrCat("- The backup is of ANOTHER FOUNDING, of ", TimeText(ancestry->founded.ms),
+                      ". The servers' data is of one of ", TimeText(target.founding->time->ms),
+                      ".\n  That is as it should be if you have set them up again after a loss.\n");
+}
+
 }  // namespace
 
-absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const RestorePlan& plan,
+std::optional<Founding> AskFounding(const Connection& connection, const RestorePlan& plan) {
+  if (plan.cluster() == 0) return std::nullopt;
+  Founding founding;
+  for (const auto& [id, server] : plan.servers) {
+    if (server.cluster() == plan.cluster())
+      founding.storages.emplace_back(server.status.server().storage_id());
+  }
+  ConnectionOptions options = OptionsForPlanned(connection, plan.servers.at(plan.first));
+  options.timeout = std::min(options.timeout, kMemberTimeMax);
+  Connection first(options);
+  if (const auto root = FetchNode(&first, "/", /*without_data=*/true); root.ok())
+    founding.time = base::WallTime{root->stat().ctime_ms()};
+  return founding;
+}
+
+absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const std::string& profile,
+                                          const RestorePlan& plan, const RestoreTarget& target,
                                           const BackupSource& backup) {
   const absl::StatusOr<RulesOfBackup> rules = ReadRulesOfBackup(backup);
   if (!rules.ok()) return rules.status();
+  PANDO_RETURN_IF_ERROR(CheckServersHaveWithdrawals(connection, profile, rules->withdrawals));
   // These two are asked only of a server with data. Without an answer, the root counts as closed.
   absl::StatusOr<model::Acl> root;
   absl::StatusOr<v1::ListMembersResponse> members;
@@ -127,9 +161,9 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const Re
     root = FetchAcl(&first, "/");
     members = FetchMembers(&first);
   }
-  std::string text;
+  std::string text = WarnOfOtherFounding(target, backup);
   if (rules->has_open_root && !(root.ok() && LetsEveryoneWrite(*root))) {
-    text =
+    text +=
         "- The backup's root is OPEN: every client that connects can then change it. To close it, "
         "run\n  `pando acl set / world:anyone:r` afterwards, and see `pando doctor` for the rest "
         "of the tree.\n";

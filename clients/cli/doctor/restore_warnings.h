@@ -1,8 +1,9 @@
-// A backup brings its own ACLs, withdrawals and version of the state machine. This function finds
-// out before a restore whom those would let in or shut out.
+// A backup brings its own ACLs, withdrawals and version of the state machine. These functions
+// find out before a restore whom those would let in or shut out, and whose backup it is.
 #ifndef PANDO_CLIENTS_CLI_DOCTOR_RESTORE_WARNINGS_H_
 #define PANDO_CLIENTS_CLI_DOCTOR_RESTORE_WARNINGS_H_
 
+#include <optional>
 #include <string>
 
 #include "absl/status/statusor.h"
@@ -12,9 +13,14 @@
 
 namespace pando::cli::doctor {
 
+// Returns nullopt if the servers have no data.
+std::optional<Founding> AskFounding(const Connection& connection, const RestorePlan& plan);
+
 // Returns further lines for the text of the plan, or "". It asks the plan's servers with the
-// credentials of `connection`, changes nothing, and fails only if the backup cannot be read.
-absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const RestorePlan& plan,
+// credentials of `connection`, and changes nothing. It fails if the backup cannot be read, or if
+// the restore would readmit what is withdrawn beside `profile` (folder_withdrawals.h).
+absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const std::string& profile,
+                                          const RestorePlan& plan, const RestoreTarget& target,
                                           const BackupSource& backup);
 
 }  // namespace pando::cli::doctor

@@ -89,7 +89,7 @@ struct ServerDiagnostics {
   // The flags, such as "tls-cert", of the ports whose files have changed but cannot be used.
   std::vector<std::string> refused_renewals;
   // It knows this many withdrawals that the file beside its CAs lacks. Older servers do not say.
-  int64_t uninstalled_withdrawals = 0;
+  std::optional<int64_t> uninstalled_withdrawals;
   bool replaces_zookeeper = false;
   bool everyone_administers = false;
   std::vector<Port> ports;

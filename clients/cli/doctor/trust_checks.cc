@@ -9,9 +9,11 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "acl/describe.h"
+#include "acl/withdrawal.h"
 #include "base/text.h"
 #include "cli/doctor/checks.h"
+#include "cli/doctor/folder_withdrawals.h"
+#include "cli/setup/withdrawal_file.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 #include "tls/renewal.h"
@@ -75,13 +77,6 @@ void JudgeDifferentCas(const Examination& examination, bool of_peers, Findings* 
   }
 }
 
-bool HasWithdrawal(const v1::DescribeServerResponse& server, const v1::Withdrawal& withdrawal) {
-  return std::ranges::any_of(server.withdrawals(), [&](const v1::Withdrawal& one) {
-    return one.identity().id() == withdrawal.identity().id() &&
-           one.SerializeAsString() == withdrawal.SerializeAsString();
-  });
-}
-
 }  // namespace
 
 bool IsSetUpByInit(const Examination& examination) {
@@ -113,23 +108,35 @@ Findings FindUnfinishedRotation(const Examination& examination) {
 
 Findings FindMissingWithdrawals(const Examination& examination) {
   Findings findings;
-  for (const auto& [id, server] : examination.descriptions) {
-    std::set<std::string> missing;
-    for (const auto& [other_id, other] : examination.descriptions) {
-      for (const v1::Withdrawal& one : other.withdrawals()) {
-        if (HasWithdrawal(server, one)) continue;
-        missing.insert(
-            base::Quoted(acl::WithoutSecret({one.identity().scheme(), one.identity().id()}).id));
-      }
+  model::Withdrawals of_servers;
+  for (const auto& [id, server] : examination.descriptions)
+    of_servers.merge(setup::WithdrawalsOf(server.withdrawals()));
+  model::Withdrawals only_in_folder = examination.folder_withdrawals.value_or(model::Withdrawals());
+  std::erase_if(only_in_folder, [&](const auto& one) { return acl::Covers(of_servers, one); });
+  const auto report = [&](const model::Withdrawals& withdrawals, const std::string& advice) {
+    for (const auto& [id, server] : examination.descriptions) {
+      const std::string missing = NameMissingWithdrawals(withdrawals, server);
+      if (missing.empty()) continue;
+      findings.push_back(
+          {Severity::kCritical,
+           "withdrawal-missing",
+           {id},
+           absl::StrCat("the withdrawn credentials of ", missing, " are still accepted"),
+           advice});
     }
-    if (missing.empty()) continue;
-    findings.push_back({Severity::kCritical,
-                        "withdrawal-missing",
-                        {id},
-                        absl::StrCat("the withdrawn credentials of ",
-                                     absl::StrJoin(missing, " and "), " are still accepted"),
-                        "Upgrade the server if it is older than 0.5.0. Otherwise it learns of them "
-                        "once it reaches a leader; stop it until then."});
+  };
+  report(of_servers,
+         "Upgrade the server if it is older than 0.5.0. Otherwise it learns of them once it "
+         "reaches a leader; stop it until then.");
+  report(only_in_folder,
+         absl::StrCat("Only the file `withdrawn` beside the profile lists them. ",
+                      kHowToInstallWithdrawals, " Servers before 0.6.0 need an upgrade first."));
+  if (!examination.folder_withdrawals.ok() && !examination.descriptions.empty()) {
+    findings.push_back({Severity::kWarning,
+                        "withdrawal-file-unreadable",
+                        {},
+                        "the file `withdrawn` beside the profile is damaged or cannot be read",
+                        "Put back an intact copy, or move it away and run `pando renew`."});
   }
   return findings;
 }
@@ -139,7 +146,7 @@ Findings FindUninstalledWithdrawals(const Examination& examination) {
   Findings findings;
   if (!IsSetUpByInit(examination)) return findings;
   for (const ServerState& server : examination.servers) {
-    if (server.says.uninstalled_withdrawals == 0) continue;
+    if (server.says.uninstalled_withdrawals.value_or(0) == 0) continue;
     findings.push_back(
         {Severity::kWarning,
          "withdrawal-not-installed",

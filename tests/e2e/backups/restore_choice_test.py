@@ -47,12 +47,12 @@ class OneServer(harness.TestCase):
         self.one.kill()
         shutil.rmtree(self.one.data_dir)
 
-    def save(self, day, state=None):
+    def save(self, day, state=None, tag=""):
         """Saves a backup with the name that the job would give it on that day."""
         if state:
             self.pando("set", "/state", state)
         cluster = json.loads(self.pando("status", "-o", "json").stdout)["cluster_id"]
-        file = self.backups / f"pando-202001{day:02}T000000Z-{cluster}.snapshot"
+        file = self.backups / f"pando-202001{day:02}T000000Z-{cluster}{tag and '-'}{tag}.snapshot"
         self.pando("snapshot", "save", file)
         return file
 
@@ -105,7 +105,7 @@ class Choice(OneServer):
 
     def test_it_follows_a_restore_but_does_not_choose_between_two(self):
         first = self.save(1)
-        self.save(2, "ruined")
+        ruined = self.save(2, "ruined")
         self.assert_restores("first", first)
         restored = self.save(3, "restored")
         self.lose_the_disk()
@@ -114,8 +114,38 @@ class Choice(OneServer):
         self.lose_the_disk()
         self.one.spawn()
         self.assert_restores("first", first)
-        self.assert_asks(restored)
-        self.assert_asks(restored, self.save(4))
+        self.assert_asks(ruined, restored)
+        self.assert_asks(ruined, restored, self.save(4))
+
+    def test_a_successor_must_go_on_under_each_tag_of_its_predecessor(self):
+        self.save(1, tag="host")
+        original = self.save(2, "production", tag="rehearsal")
+        self.assert_restores("production", original)
+        rehearsed = self.save(3, "rehearsed", tag="rehearsal")
+        self.assert_asks(original, rehearsed)
+        self.save(4, "restored", tag="host")
+        self.assert_restores("restored", self.backups)
+
+    def test_a_rehearsal_does_not_displace_the_ensemble(self):
+        original = self.save(1)
+        other = self.server(data_dir=self.folder / "rehearsal")
+        self.pando("snapshot", "restore", original, "--data-dir", other.data_dir)
+        other.start().pando("backup", "--to", self.backups, "--tag=rehearsal")
+        (rehearsed,) = self.backups.glob("*-rehearsal.snapshot")
+        self.assert_asks(original, rehearsed)
+        self.lose_the_disk()
+        self.one.spawn()
+        self.assert_asks(original, rehearsed)
+
+    def test_only_a_named_file_replaces_the_data_of_another_founding(self):
+        last = self.save(1)
+        self.assertNotIn("ANOTHER", self.pando("restore", last, check=False).stderr)
+        self.lose_the_disk()
+        self.found("second")
+        self.assert_asks(last)
+        self.assertIn("ANOTHER FOUNDING", self.pando("restore", "--yes", last).stderr)
+        self.assertNotIn("ANOTHER", self.pando("restore", "--yes", self.backups).stderr)
+        self.assertEqual(self.pando("get", "/state").stdout, "first")
 
     def test_it_asks_if_the_ensemble_has_outlived_its_successor(self):
         first = self.save(1)

@@ -8,7 +8,7 @@ import harness
 from harness import certs
 from harness.hosts import REFUSED, USAGE, HostsCase
 
-WARNING = 4
+WARNING, CRITICAL = 4, 5
 
 
 class Withdrawals(HostsCase):
@@ -114,6 +114,55 @@ class Disasters(HostsCase):
             host.stop()
             shutil.rmtree(host.data_dir)
 
+    def start(self, *hosts):
+        for host in hosts:
+            host.start()
+            harness.wait_until(lambda host=host: self.listens(host), "its ports")
+
+    def assert_needs_installation(self, *words):
+        def is_refused():
+            said = self.admin(*words, status=REFUSED)
+            return "Install the hosts' folders" in said and "CN=app-shop" in said
+
+        harness.wait_until(is_refused, "the refusal")
+
+    def lose_an_uninstalled_withdrawal(self):
+        """Saves the backups `before` and `after` it, and returns the withdrawn profile."""
+        self.found(1)
+        self.pando("add-app", "shop")
+        leaked = self.leak("apps/shop")
+        self.admin("snapshot", "save", "before")
+        self.pando("withdraw", "shop")
+        self.admin("snapshot", "save", "after")
+        self.lose_data(*self.hosts)
+        self.start(*self.hosts)
+        return leaked
+
+    def test_empty_servers_need_the_withdrawals_beside_the_profile(self):
+        leaked = self.lose_an_uninstalled_withdrawal()
+        self.assert_needs_installation("restore", "before", "--yes")
+        self.assert_needs_installation("restore", "before", "--if-empty")
+        self.assert_needs_installation("bootstrap")
+        self.install()
+        self.admin("restore", "before", "--yes")
+        self.assertFalse(self.gets_in(leaked, self.hosts[0]))
+
+    def test_the_withdrawals_of_the_backup_count_for_its_restore(self):
+        leaked = self.lose_an_uninstalled_withdrawal()
+        self.admin("restore", "after", "--yes")
+        self.assertFalse(self.gets_in(leaked, self.hosts[0]))
+
+    def test_doctor_compares_the_servers_with_the_file_beside_the_profile(self):
+        self.lose_an_uninstalled_withdrawal()
+        self.pando("--profile", self.hosts[0].root / "etc/pando/admin.profile", "bootstrap")
+        doctor = "doctor", "--only=certificates", "-o", "json"
+        self.assertRegex(self.admin(*doctor, status=CRITICAL),
+                         "withdrawal-missing.*CN=app-shop.*Install the hosts' folders")
+        self.install()
+        self.await_clean_report()
+        (self.dir / "withdrawn").write_text("withdrawals {")
+        self.assertIn("withdrawal-file-unreadable", self.admin(*doctor, status=WARNING))
+
     def test_a_withdrawn_administrator_cannot_restore_empty_servers(self):
         self.found(1)
         (host,) = self.hosts
@@ -142,6 +191,8 @@ class Disasters(HostsCase):
         harness.wait_until(lambda: self.pando("withdraw", "shop", "--timeout=5s", status=None),
                            "the withdrawal")
         self.lose_data(first, second)
+        self.start(*self.hosts)
+        self.assert_needs_installation("recover-quorum", "--yes")
         self.install()
         harness.wait_until(lambda: self.admin("recover-quorum", "--yes", status=None), "a recovery")
         self.await_voters(3)
