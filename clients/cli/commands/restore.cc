@@ -69,8 +69,12 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
         last == 0 ? " has no data" : absl::StrCat(" gives up its data of revision ", last), ".\n");
   }
   if (!plan.silent.empty()) {
-    absl::StrAppend(&text, "- There is no answer from ", ServersText(plan.silent),
-                    ". A member gets the backup when the others reach it.\n");
+    absl::StrAppend(
+        &text, "- There is no answer from ", ServersText(plan.silent),
+        plan.cluster() != 0
+            ? ". A member gets the backup when the others reach it, unless it has newer writes.\n"
+            : ". A member that returns with data keeps it, until you give it up as `pando doctor` "
+              "shows.\n");
   }
   if (!plan.left_out.empty()) {
     absl::StrAppend(&text, "- The restored ensemble will not have ", ServersText(plan.left_out),

@@ -54,12 +54,14 @@ Findings CheckServing(const Examination& examination) {
   for (const ServerState& server : examination.servers) {
     const ServerDiagnostics& says = server.says;
     if (!says.not_serving.empty()) {
-      findings.push_back({Severity::kWarning,
-                          "not-serving",
-                          {says.id},
-                          "not serving clients: " + says.not_serving,
-                          "It serves again by itself once that has ended. See the other findings, "
-                          "and `unavailable for clients` in its log."});
+      findings.push_back(
+          {Severity::kWarning,
+           "not-serving",
+           {says.id},
+           "not serving clients: " + says.not_serving,
+           "Unless it waits for a command, it serves again by itself once that has ended. "
+           "See the other findings, "
+           "and `unavailable for clients` in its log."});
     }
     if (says.overloaded) {
       findings.push_back({Severity::kCritical,

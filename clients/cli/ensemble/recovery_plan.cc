@@ -127,8 +127,13 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& whole_survey,
     plan.stopped_for = std::max(plan.stopped_for, one->status.server().rival_cluster_id());
   }
   for (const int64_t id : declared_lost) {
-    const bool is_only_rival = plan.rivals.contains(id) && !census.intact.contains(id);
-    if (!is_only_rival) PANDO_RETURN_IF_ERROR(CheckDeclaredLost(census, id));
+    if (!plan.rivals.contains(id)) {
+      PANDO_RETURN_IF_ERROR(CheckDeclaredLost(census, id));
+    } else if (census.intact.contains(id)) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("each of the two ensembles has a server ", id, ": stop the one at ",
+                       plan.servers.at(id).address, ", and run `pando recover-quorum` without it"));
+    }
   }
   std::set<int64_t> unknown;
   std::copy_if(
@@ -178,16 +183,22 @@ std::string CommandsThatDecide(const Survey& survey) {
     for (const auto& [cluster, ids] : clusters) {
       if (cluster != kept) others.insert(ids.begin(), ids.end());
     }
-    // A copy has the id of its original, so --lost cannot name the one without the other.
-    if (std::ranges::includes(others, servers)) continue;
     const bool serves = std::ranges::any_of(survey.answers, [kept = kept](const auto& answer) {
       return answer.cluster() == kept && answer.status.server().not_serving().empty();
     });
+    // A copy has the id of its original, so --lost cannot name the one without the other.
+    const bool shares_id =
+        std::ranges::any_of(servers, [&](int64_t id) { return others.contains(id); });
+    std::string how =
+        absl::StrCat("run `pando recover-quorum --lost ", absl::StrJoin(others, ","), "`");
+    if (shares_id) {
+      how = serves ? "stop the servers of the other"
+                   : "stop the servers of the other, and run `pando recover-quorum`";
+    }
     choices.insert(
         serves ? choices.begin() : choices.end(),
         absl::StrCat("To keep cluster ", ClusterIdText(kept),
-                     serves ? ", which serves" : ", which does not serve",
-                     ", run `pando recover-quorum --lost ", absl::StrJoin(others, ","), "`."));
+                     serves ? ", which serves, " : ", which does not serve, ", how, "."));
   }
   return absl::StrJoin(choices, " ");
 }

@@ -71,10 +71,20 @@ bool IsNewerEnsemble(uint64_t a, uint64_t b) {
          (b == 0 || model::IsOrReplaces(model::ClusterId(a), model::ClusterId(b)));
 }
 
+// A server that has stopped for a rival may be a copy, whose members and addresses are outdated.
+bool GoesBeforeStopped(const Survey::Answer& one, const Survey::Answer& other) {
+  const v1::ServerState& stopped = other.status.server();
+  return one.cluster() != 0 && one.status.server().rival_cluster_id() == 0 &&
+         stopped.rival_cluster_id() != 0 &&
+         !IsNewerEnsemble(stopped.configured_cluster_id(), one.cluster());
+}
+
 // The restored ensemble's id follows from the data or the --cluster-id of its first server, and the
 // others accept it only if it is newer than their --cluster-id. Among the servers of one ensemble,
 // the newest log has today's members.
 bool IsBetterFirstServer(const Survey::Answer& a, const Survey::Answer& b) {
+  if (GoesBeforeStopped(a, b)) return true;
+  if (GoesBeforeStopped(b, a)) return false;
   if (IsNewerEnsemble(EnsembleOf(a), EnsembleOf(b))) return true;
   if (IsNewerEnsemble(EnsembleOf(b), EnsembleOf(a))) return false;
   if (a.cluster() != b.cluster()) return b.cluster() == 0;

@@ -23,6 +23,8 @@ constexpr std::chrono::milliseconds kSuccessionPollInterval{100};
 // A silent server must not hold up a round for so long that the successor is abandoned.
 constexpr std::chrono::milliseconds kSuccessionPollTimeMax{3'000};
 
+constexpr std::chrono::milliseconds kTimeToPutDataBack{2'000};
+
 ConnectionOptions OptionsFor(const Connection& connection, const Survey::Answer& server) {
   return OptionsForAnyServer(connection, server.address, server.tls_server_name);
 }
@@ -88,18 +90,27 @@ absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string
 absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection) {
   const std::chrono::milliseconds timeout = connection.options().timeout;
   const auto deadline = Connection::Clock::now() + SuccessionSteps::kFinishWithinMin + 2 * timeout;
-  size_t answers_before = 0;
-  while (true) {
+  // Such a server does not answer while it restarts with its old data.
+  std::set<int64_t> awaited;
+  for (bool is_first = true;; is_first = false) {
     // A connection keeps to the first ensemble that has answered, which may be gone by now.
     Connection fresh(connection.options());
     absl::StatusOr<Survey> survey = TakeSurvey(&fresh, timeout);
     if (!survey.ok() || Connection::Clock::now() >= deadline) return survey;
-    const absl::Status settled = CheckNoUnfinishedSuccessor(*survey);
-    // The server does not answer while it restarts with its old data.
-    if (settled.ok() && survey->answers.size() >= answers_before) return survey;
-    if (answers_before == 0) {
-      std::fputs(absl::StrCat(settled.message(), "; waiting for that\n").c_str(), stderr);
-      answers_before = survey->answers.size();
+    for (const Survey::Answer& answer : survey->answers) awaited.erase(answer.id());
+    for (const Survey::Answer& answer : survey->answers) {
+      if (answer.status.server().has_unfinished_successor()) awaited.insert(answer.id());
+    }
+    if (awaited.empty() && is_first) return survey;
+    // The other servers put their data back when that server calls them, so they are asked again.
+    if (awaited.empty()) {
+      std::this_thread::sleep_for(kTimeToPutDataBack);
+      Connection last(connection.options());
+      return TakeSurvey(&last, timeout);
+    }
+    if (is_first) {
+      const absl::Status why = CheckNoUnfinishedSuccessor(*survey);
+      std::fputs(absl::StrCat(why.message(), "; waiting for that\n").c_str(), stderr);
     }
     std::this_thread::sleep_for(kSuccessionPollInterval);
   }

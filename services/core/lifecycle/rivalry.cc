@@ -46,12 +46,23 @@ bool HasOriginalGoneOn(const Predecessor& replaced, const OwnFacts& facts) {
          (!HasStorage(facts.members, replaced.source) && facts.log_end > replaced.given_up);
 }
 
-// Servers on old volumes can take new writes at positions that the command has seen. Such writes
-// come from starts that it has not.
+// A write that is only in the log may be one that a later leader has overwritten. It is given up
+// with its position, unless it comes from a start that the source has not known.
 bool IsGivenUp(const Predecessor& replaced, const OwnFacts& facts) {
-  for (size_t i = 0; i < replaced.starts.size(); ++i) {
-    const auto writer = facts.writers.find(replaced.members.members[i].storage);
-    if (writer != facts.writers.end() && writer->second > replaced.starts[i]) return false;
+  const auto newest = [](const auto& writes, model::StorageId storage) {
+    const auto found = writes.find(storage);
+    return found == writes.end() ? model::WriteNumber() : found->second;
+  };
+  // The command has seen the writes after the source's end on other servers.
+  const bool should_be_in_source = facts.last_write <= replaced.source_end;
+  for (size_t i = 0; i < replaced.traces.size(); ++i) {
+    const model::StorageId storage = replaced.members.members[i].storage;
+    const model::MemberTrace& trace = replaced.traces[i];
+    const bool is_old_volume = storage == facts.storage && facts.log_end.revision < trace.applied;
+    if (is_old_volume || newest(facts.logged_writes, storage).start > trace.start ||
+        (should_be_in_source && newest(facts.applied_writes, storage) > trace.written)) {
+      return false;
+    }
   }
   return HasStorage(replaced.members, facts.storage) && facts.last_write <= replaced.given_up;
 }
@@ -101,15 +112,11 @@ bool MayBeOfOneLine(const EnsembleSummary& own, const EnsembleSummary& other) {
 // Orders two ensembles of which neither has replaced the other. The order is the same for both.
 bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
               const std::optional<SharedPredecessor>& shared) {
-  // If both were built on the same data directory, one of them was built on a copy.
-  if (shared && shared->own->source == shared->other->source &&
-      shared->own->source_end != shared->other->source_end) {
-    return shared->own->source_end > shared->other->source_end;
-  }
   // The command that has seen more of the shared predecessor was not the earlier one.
   const auto rank = [](const EnsembleSummary& one, const Predecessor* replaced,
                        const EnsembleSummary& rival) {
-    return std::tuple(one.voters, replaced != nullptr ? replaced->given_up : model::LogPosition(),
+    return std::tuple(one.voters,
+                      replaced != nullptr ? replaced->given_up.revision : model::Revision(),
                       model::IsOrReplaces(one.lineage.cluster, rival.lineage.cluster),
                       one.has_writes, one.lineage.cluster);
   };

@@ -31,8 +31,9 @@ struct OwnFacts {
   model::LogPosition log_end = {};
   // No client's write in its data is later than this. It is nullopt if there is no such write.
   std::optional<model::LogPosition> last_write = std::nullopt;
-  // For each member, this is its newest start that has taken a write of which the data has a trace.
-  std::map<model::StorageId, model::StartCount> writers = {};
+  // These are the newest write of each member that the server has applied, and that its log has.
+  std::map<model::StorageId, model::WriteNumber> applied_writes = {};
+  std::map<model::StorageId, model::WriteNumber> logged_writes = {};
   // These say how far the other members are known to have come.
   std::vector<io::PeerPosition> positions = {};
   // These are the processes of its ensemble that it hears at this moment. Their revisions are

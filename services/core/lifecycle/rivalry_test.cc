@@ -21,6 +21,9 @@ class RivalryTest : public testing::Test {
   static model::LogPosition At(uint64_t term, uint64_t revision) {
     return {model::Term(term), model::Revision(revision)};
   }
+  static model::WriteNumber Write(uint64_t start, uint64_t number) {
+    return {model::StartCount(start), model::SourceNumber(number)};
+  }
   static model::Membership Three() {
     model::Membership list;
     for (uint64_t id = 1; id <= 3; ++id) {
@@ -35,7 +38,10 @@ class RivalryTest : public testing::Test {
     const model::Predecessor replaced{.cluster = kOld,
                                       .founded = kFounded,
                                       .members = Three(),
-                                      .starts = {3, model::StartCount(9)},
+                                      .traces = {3,
+                                                 {.start = model::StartCount(9),
+                                                  .written = Write(9, 30),
+                                                  .applied = model::Revision(45)}},
                                       .given_up = At(3, 50),
                                       .source = model::StorageId(100 + source),
                                       .source_start = model::StartCount(9),
@@ -70,9 +76,23 @@ TEST_F(RivalryTest, AServerYieldsOnlyWithTheDataThatTheCommandHasGivenUp) {
 
 TEST_F(RivalryTest, AnOldVolumeKeepsAWriteFromAStartThatTheCommandHasNotSeen) {
   facts_.last_write = At(2, 20);
-  facts_.writers[facts_.storage] = model::StartCount(9);
+  facts_.logged_writes[facts_.storage] = Write(9, 31);
   EXPECT_EQ(Judge(), kYield);
-  facts_.writers[facts_.storage] = model::StartCount(10);
+  facts_.logged_writes[facts_.storage] = Write(10, 1);
+  EXPECT_EQ(Judge(), kStop);
+}
+
+TEST_F(RivalryTest, AnOldVolumeKeepsItsDataWhateverItsClockSays) {
+  facts_.last_write = facts_.log_end = At(2, 44);
+  facts_.applied_writes[facts_.storage] = Write(8, 1);
+  EXPECT_EQ(Judge(), kStop);
+}
+
+TEST_F(RivalryTest, AnAppliedWriteThatTheSourceLacksIsKeptAlsoIfCopiesHaveHeldAnElection) {
+  facts_.last_write = At(2, 49);
+  facts_.applied_writes[facts_.storage] = Write(9, 30);
+  EXPECT_EQ(Judge(), kYield);
+  facts_.applied_writes[facts_.storage] = Write(9, 31);
   EXPECT_EQ(Judge(), kStop);
 }
 
@@ -142,6 +162,15 @@ TEST_F(RivalryTest, AnEarlierRehearsalStopsForALaterRecoveryOnAnotherServer) {
   EXPECT_EQ(JudgeRival(later, written, successor_), kGoOn);
 }
 
+TEST_F(RivalryTest, ARehearsalWithALongerLogStopsForASuccessorOfMoreVoters) {
+  model::EnsembleSummary rehearsal = SuccessorOf(1, 2);
+  rehearsal.lineage.predecessors[0].given_up = At(4, 51);
+  rehearsal.lineage.predecessors[0].source_end = At(4, 51);
+  successor_.voters = 3;
+  EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, rehearsal), kGoOn);
+  EXPECT_EQ(JudgeRival(rehearsal, {.is_member = true}, successor_), kStop);
+}
+
 TEST_F(RivalryTest, OfTwoSuccessorsTheSmallerOneYieldsOnlyWithoutWrites) {
   model::EnsembleSummary repeated = SuccessorOf(2, 2);
   repeated.voters = 2;
@@ -157,7 +186,7 @@ TEST_F(RivalryTest, OfAnyTwoEnsemblesThatHaveNotReplacedEachOtherExactlyOneGoesO
   base::Rng rng(1);
   const auto draw = [&] {
     model::EnsembleSummary one = SuccessorOf(rng.Between(1, 3), rng.Next());
-    one.lineage.predecessors[0].source_end = At(3, rng.Between(49, 51));
+    one.lineage.predecessors[0].given_up = At(3, rng.Between(49, 51));
     if (rng.Chance(300)) one.lineage.predecessors.clear();
     one.voters = rng.Between(1, 3);
     one.has_writes = rng.Chance(500);

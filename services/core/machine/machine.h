@@ -148,9 +148,9 @@ class Machine {
 
   // Returns true if a server has numbered a command for a client since the ensemble began.
   bool has_sources() const { return state_.has_sources(); }
-  // Returns the newest start of this data directory's server that has had a command applied.
-  model::StartCount LastStartOf(model::StorageId storage) const {
-    return state_.SourceOf(storage).start;
+  // Returns the start and the number of the last applied command of this data directory's server.
+  codec::SourceRecord LastCommandOf(model::StorageId storage) const {
+    return state_.SourceOf(storage);
   }
   // The number of the last command of this source that was applied; none if there was none.
   model::SourceNumber LastNumberOf(const model::Source& source) const;

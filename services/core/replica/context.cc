@@ -125,7 +125,8 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
   raft.SetPassive(IsHalted());
   ensemble_time.Observe(state.machine().stamp(), state.machine().clock_offset_ms(), now_, false);
   PublishNamespaces();
-  if (state.UpdateWithdrawals()) PublishWithdrawals();
+  // A backup may withdraw the credentials of the command that has yet to finish the successor.
+  if (!*is_unfinished && state.UpdateWithdrawals()) PublishWithdrawals();
   PublishVersion();
 }
 

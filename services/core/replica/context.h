@@ -74,7 +74,7 @@ class Context {
   // entries of earlier terms. Until then those entries may still expire a session or change the
   // membership, so the leader answers no request about either.
   bool IsLeaderReady() const { return IsLeader() && state.applied() >= leads_from_; }
-  // Returns true if this server serves no client, takes no part in Raft, and has no channels.
+  // Returns true if this server serves no client, takes no part in Raft, and refuses all callers.
   bool IsHalted() const { return *is_unfinished || lineage->stopped_for; }
   // Returns true if another server is known to be the leader.
   bool Follows() const { return raft.leader() && raft.leader() != options.id; }

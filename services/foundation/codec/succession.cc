@@ -1,5 +1,7 @@
 #include "codec/succession.h"
 
+#include <cstdint>
+
 #include "base/check.h"
 #include "base/wire.h"
 #include "codec/membership.h"
@@ -16,6 +18,15 @@ model::LogPosition ReadLogPosition(base::Reader* in) {
   return {.term = model::Term(in->Varint()), .revision = model::Revision(in->Varint())};
 }
 
+// Version 1 has only the start, and so covers all writes of that start.
+model::MemberTrace ReadMemberTrace(base::Reader* in, int version) {
+  const model::StartCount start(in->Varint());
+  if (version == 1) return {.start = start, .written = {start, model::SourceNumber(UINT64_MAX)}};
+  return {.start = start,
+          .written = {model::StartCount(in->Varint()), model::SourceNumber(in->Varint())},
+          .applied = model::Revision(in->Varint())};
+}
+
 }  // namespace
 
 std::string EncodeLineage(const model::Lineage& lineage) {
@@ -29,8 +40,13 @@ std::string EncodeLineage(const model::Lineage& lineage) {
     out.Varint(predecessor.cluster.value());
     out.Varint(predecessor.founded);
     out.Bytes(EncodeMembership(predecessor.members));
-    CHECK(predecessor.starts.size() == predecessor.members.members.size());
-    for (const model::StartCount start : predecessor.starts) out.Varint(start.value());
+    CHECK(predecessor.traces.size() == predecessor.members.members.size());
+    for (const model::MemberTrace& trace : predecessor.traces) {
+      out.Varint(trace.start.value());
+      out.Varint(trace.written.start.value());
+      out.Varint(trace.written.number.value());
+      out.Varint(trace.applied.value());
+    }
     WriteLogPosition(predecessor.given_up, &out);
     out.Varint(predecessor.source.value());
     out.Varint(predecessor.source_start.value());
@@ -40,6 +56,10 @@ std::string EncodeLineage(const model::Lineage& lineage) {
 }
 
 bool DecodeLineage(std::string_view bytes, model::Lineage* lineage) {
+  return DecodeLineageOfVersion(kLineageVersion, bytes, lineage);
+}
+
+bool DecodeLineageOfVersion(int version, std::string_view bytes, model::Lineage* lineage) {
   base::Reader in(bytes);
   *lineage = {.cluster = model::ClusterId(in.Varint()),
               .predecessors = {},
@@ -51,8 +71,8 @@ bool DecodeLineage(std::string_view bytes, model::Lineage* lineage) {
     predecessor.cluster = model::ClusterId(in.Varint());
     predecessor.founded = in.Varint();
     if (!DecodeMembership(in.Bytes(), &predecessor.members)) return false;
-    predecessor.starts.resize(predecessor.members.members.size());
-    for (model::StartCount& start : predecessor.starts) start = model::StartCount(in.Varint());
+    predecessor.traces.resize(predecessor.members.members.size());
+    for (model::MemberTrace& trace : predecessor.traces) trace = ReadMemberTrace(&in, version);
     predecessor.given_up = ReadLogPosition(&in);
     predecessor.source = model::StorageId(in.Varint());
     predecessor.source_start = model::StartCount(in.Varint());

@@ -11,9 +11,13 @@
 
 namespace pando::codec {
 
+inline constexpr int kLineageVersion = 2;
+
 // REQUIRES: `lineage` has at most model::kPredecessorsMax predecessors.
 std::string EncodeLineage(const model::Lineage& lineage);
 bool DecodeLineage(std::string_view bytes, model::Lineage* lineage);
+// REQUIRES: `version` is from 1 to kLineageVersion.
+bool DecodeLineageOfVersion(int version, std::string_view bytes, model::Lineage* lineage);
 
 // Null is encoded as no bytes, which is what servers before 0.6.0 send.
 std::string EncodeEnsembleSummary(const model::EnsembleSummary* summary);

@@ -24,6 +24,24 @@ struct LogPosition {
   friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 
+// This names a write by the server that has taken it from a client. The order is that of the writes
+// of one data directory.
+struct WriteNumber {
+  StartCount start = {};
+  SourceNumber number = {};
+  friend auto operator<=>(const WriteNumber&, const WriteNumber&) = default;
+};
+
+// This is what the source of a successor has known of one member. Positions in a log alone would
+// not do, because copies and old volumes elect leaders of their own, and use the same positions
+// again.
+struct MemberTrace {
+  StartCount start = {};     // This is the member's newest start.
+  WriteNumber written = {};  // This is the member's newest write in the source's data.
+  Revision applied = {};     // The member has reported this revision as applied.
+  friend bool operator==(const MemberTrace&, const MemberTrace&) = default;
+};
+
 // A Predecessor says exactly which data a finished command has given up.
 struct Predecessor {
   ClusterId cluster = {};
@@ -31,8 +49,8 @@ struct Predecessor {
   // A member has no storage id and no peer address here if the command has seen it give up its
   // data.
   Membership members = {};
-  // These are the members' newest starts that the source has known of, in the order of `members`.
-  std::vector<StartCount> starts = {};
+  // These are in the order of `members`.
+  std::vector<MemberTrace> traces = {};
   // This is the end of the newest log that the command has seen.
   LogPosition given_up = {};
   // The source is the data directory whose server has built the successor. These three say how far

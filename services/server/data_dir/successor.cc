@@ -53,6 +53,10 @@ absl::Status BuildSuccessor(const Config& config, io::Disk* disk, model::Success
     PANDO_RETURN_IF_ERROR(disk->MakeDir(store::kScratchDir));
     PANDO_RETURN_IF_ERROR(SaveBackup(disk, backup).status());
   }
+  if (absl::IsNotFound(disk->Open(backup, io::OpenMode::kRead).status())) {
+    return absl::AbortedError(
+        "the uploaded backup is gone, because another restore has begun on this server");
+  }
   Config restore = config;
   restore.restore_file = absl::StrCat(config.data_dir, "/", backup);
   restore.data_dir = absl::StrCat(config.data_dir, "/", store::kIncomingDir);

@@ -13,7 +13,7 @@
 namespace pando::store {
 namespace {
 
-constexpr char kLineageFormat[] = "pando lineage 1";
+constexpr char kLineageFormat[] = "pando lineage ";
 constexpr std::string_view kUnfinishedPrefix = "unfinished.";
 
 std::string UnfinishedMarker(const std::string& predecessor) {
@@ -23,15 +23,20 @@ std::string UnfinishedMarker(const std::string& predecessor) {
 }  // namespace
 
 std::string FormatLineage(const model::Lineage& lineage) {
-  return WithChecksum(
-      absl::StrCat(kLineageFormat, "\n", absl::Base64Escape(codec::EncodeLineage(lineage)), "\n"));
+  return WithChecksum(absl::StrCat(kLineageFormat, codec::kLineageVersion, "\n",
+                                   absl::Base64Escape(codec::EncodeLineage(lineage)), "\n"));
 }
 
 bool ParseLineage(std::string_view text, model::Lineage* lineage) {
   std::vector<std::string> lines;
   std::string bytes;
-  return CheckedLines(text, &lines) && lines.size() == 2 && lines[0] == kLineageFormat &&
-         absl::Base64Unescape(lines[1], &bytes) && codec::DecodeLineage(bytes, lineage);
+  if (!CheckedLines(text, &lines) || lines.size() != 2 || !absl::Base64Unescape(lines[1], &bytes))
+    return false;
+  for (int version = 1; version <= codec::kLineageVersion; ++version) {
+    if (lines[0] == absl::StrCat(kLineageFormat, version))
+      return codec::DecodeLineageOfVersion(version, bytes, lineage);
+  }
+  return false;
 }
 
 absl::Status StoreLineage(io::Disk* disk, const model::Lineage& lineage) {

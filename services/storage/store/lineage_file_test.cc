@@ -14,7 +14,11 @@
 namespace pando::store {
 namespace {
 
-// This is the file of format 1. It never changes.
+// These are the files of each format. They never change.
+constexpr char kLineageOfFormat2[] =
+    "pando lineage 2\n"
+    "gYCAgIrPlZoSg4CAgIrPlZoSAfG989WJz5WaEoCg8cKxNBIBAu39AwEGYjo3NDAxAAAAAAAFBB5GBFrO9QMHA1A=\n"
+    "checksum 3dba80d9a064871c\n";
 constexpr char kLineageOfFormat1[] =
     "pando lineage 1\n"
     "gYCAgIrPlZoSg4CAgIrPlZoSAfG989WJz5WaEoCg8cKxNBIBAu39AwEGYjo3NDAxAAAAAAAFBFrO9QMHA1A=\n"
@@ -29,7 +33,9 @@ model::Lineage SampleLineage() {
           .predecessors = {{.cluster = model::ClusterId(0x1234'5678'9abc'def1),
                             .founded = 1'800'000'000'000,
                             .members = {{member}},
-                            .starts = {model::StartCount(5)},
+                            .traces = {{.start = model::StartCount(5),
+                                        .written = {model::StartCount(4), model::SourceNumber(30)},
+                                        .applied = model::Revision(70)}},
                             .given_up = {model::Term(4), model::Revision(90)},
                             .source = model::StorageId(0xface),
                             .source_start = model::StartCount(7),
@@ -38,13 +44,23 @@ model::Lineage SampleLineage() {
 }
 
 TEST(LineageFile, KeepsItsFormatAndNoticesDamage) {
-  EXPECT_EQ(FormatLineage(SampleLineage()), kLineageOfFormat1);
+  EXPECT_EQ(FormatLineage(SampleLineage()), kLineageOfFormat2);
   sim::SimDisk disk;
   EXPECT_EQ(ReadLineage(&disk).value(), model::Lineage());
-  ASSERT_EQ(io::ReplaceFile(&disk, kLineageFile, kLineageOfFormat1), absl::OkStatus());
+  ASSERT_EQ(io::ReplaceFile(&disk, kLineageFile, kLineageOfFormat2), absl::OkStatus());
   EXPECT_EQ(ReadLineage(&disk).value(), SampleLineage());
   disk.FlipBit(kLineageFile, 20, 1);
   EXPECT_TRUE(absl::IsDataLoss(ReadLineage(&disk).status()));
+}
+
+TEST(LineageFile, ReadsFormat1) {
+  model::Lineage expected = SampleLineage();
+  const model::StartCount start(5);
+  expected.predecessors[0].traces = {
+      {.start = start, .written = {start, model::SourceNumber(UINT64_MAX)}}};
+  model::Lineage read;
+  ASSERT_TRUE(ParseLineage(kLineageOfFormat1, &read));
+  EXPECT_EQ(read, expected);
 }
 
 // The "data" of this loader is a few files with one text.

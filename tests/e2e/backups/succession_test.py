@@ -193,6 +193,28 @@ class Succession(DoctorCase):
         self.assertNotEqual(state_of(first), "new side")
         self.assertEqual(len(aside(first)), 2)
 
+    def test_an_interrupted_choice_of_the_stopped_side_leaves_the_other_one_serving(self):
+        first, others = self.split()
+        for server in others:
+            server.spawn()
+        self.wait_until_stopped(*others)
+        first.stop()
+        first.start(env=self.faulty(FAULT_SYNC_FILE=str(self.folder / "slow")))
+        (self.folder / "slow").write_text("pandod 200")
+        restarts = first.log(1 << 30).count("restarting to replace")
+        command = self.popen([harness.PANDO, self.endpoints(), "recover-quorum", "--yes", "--lost=1",
+                              f"--timeout={harness.BEYOND_DEADLINE_S}s"], env=first.environment(),
+                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        harness.wait_until(lambda: first.log(1 << 30).count("restarting to replace") > restarts,
+                           "the restart of the serving side")
+        command.kill()
+        (self.folder / "slow").unlink()
+        harness.wait_until(lambda: len(aside(first)) == 2, "an emptied server")
+        (source,) = filter(is_unfinished, others)
+        source.kill()
+        source.spawn()
+        harness.wait_until(lambda: state_of(first) == "new side", "the side that has served")
+
     def test_removed_servers_stop_for_a_survivor_at_a_new_address(self):
         first, others = self.split(moves=True)
         for server in others:

@@ -92,7 +92,7 @@ void PeerDirectory::UpdatePeers() {
     const auto is_called = [&](const io::PeerAddress& peer) { return peer.address == address; };
     if (std::ranges::none_of(peers, is_called)) peers.push_back({{}, std::move(address)});
   }
-  if (ctx_.IsHalted()) peers.clear();
+  if (*ctx_.is_unfinished) peers.clear();
   auto next = std::make_pair(std::move(hello), std::move(peers));
   if (std::exchange(call_again_, false)) {
     ctx_.adapters.peers->SetPeers(next.first, {});
@@ -282,6 +282,8 @@ void PeerDirectory::OnOpened(io::PeerOpened opened) {
                                         rivals_.SummaryFor(hello.cluster));
   };
   if (ctx_.IsHalted()) return refuse(ctx_.NotServing().detail);
+  if (hello.ensemble != nullptr && hello.ensemble->lineage.stopped_for)
+    return refuse(absl::StrCat("server ", hello.id.value(), " has stopped for a rival ensemble"));
   if (hello.id == ctx_.raft.leader() && FollowsOtherThan(hello.cluster)) {
     return refuse("this server follows a leader with the caller's id in another ensemble");
   }

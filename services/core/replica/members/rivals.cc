@@ -92,7 +92,8 @@ lifecycle::OwnFacts Rivals::OwnFacts() const {
                             .is_member = ctx_.life->phase() == model::Phase::kMember,
                             .log_end = {ctx_.raft.last_term(), ctx_.LastKnown()},
                             .last_write = LastWrite(),
-                            .writers = Writers(),
+                            .applied_writes = AppliedWrites(),
+                            .logged_writes = LoggedWrites(),
                             .positions = positions_.all()};
   for (const auto& [id, channel] : channels_.all()) {
     if (ctx_.now() < channel.heard + ctx_.silence_max())
@@ -118,12 +119,17 @@ std::optional<model::LogPosition> Rivals::LastWrite() const {
   return model::LogPosition{log.TermAt(log.previous()).value_or(log.last_term()), log.previous()};
 }
 
-std::map<model::StorageId, model::StartCount> Rivals::Writers() const {
-  std::map<model::StorageId, model::StartCount> writers;
+std::map<model::StorageId, model::WriteNumber> Rivals::AppliedWrites() const {
+  std::map<model::StorageId, model::WriteNumber> writes;
   for (const model::Member& member : ctx_.raft.membership().members) {
-    if (member.storage && !ctx_.state.on_worker())
-      writers[member.storage] = ctx_.state.machine().LastStartOf(member.storage);
+    const codec::SourceRecord last = ctx_.state.machine().LastCommandOf(member.storage);
+    if (member.storage) writes[member.storage] = {last.start, last.number};
   }
+  return writes;
+}
+
+std::map<model::StorageId, model::WriteNumber> Rivals::LoggedWrites() const {
+  std::map<model::StorageId, model::WriteNumber> writes = AppliedWrites();
   const raft::Log& log = ctx_.raft.log();
   model::Command command;
   for (model::Revision index = std::max(ctx_.state.applied(), log.previous()) + 1;
@@ -133,10 +139,10 @@ std::map<model::StorageId, model::StartCount> Rivals::Writers() const {
         !codec::DecodeCommand(entry.payload, &command) || !command.source.storage) {
       continue;
     }
-    model::StartCount& newest = writers[command.source.storage];
-    newest = std::max(newest, command.source.start);
+    model::WriteNumber& newest = writes[command.source.storage];
+    newest = std::max(newest, {command.source.start, command.number});
   }
-  return writers;
+  return writes;
 }
 
 std::vector<model::Predecessor> Rivals::PredecessorsOfSuccessor() {
@@ -150,12 +156,18 @@ std::vector<model::Predecessor> Rivals::PredecessorsOfSuccessor() {
                               .source = ctx_.options.storage,
                               .source_start = ctx_.options.start,
                               .source_end = end};
-  std::map<model::StorageId, model::StartCount> starts = Writers();
-  for (const io::PeerPosition& peer : positions_.all())
-    starts[peer.storage] = std::max(starts[peer.storage], peer.start);
-  starts[ctx_.options.storage] = ctx_.options.start;
-  for (const model::Member& member : replaced.members.members)
-    replaced.starts.push_back(starts[member.storage]);
+  std::map<model::StorageId, model::WriteNumber> writes = LoggedWrites();
+  for (const model::Member& member : replaced.members.members) {
+    const model::WriteNumber written = writes[member.storage];
+    model::MemberTrace trace{.start = written.start, .written = written};
+    for (const io::PeerPosition& peer : positions_.all()) {
+      if (peer.storage != member.storage) continue;
+      trace.start = std::max(trace.start, peer.start);
+      trace.applied = peer.revision;
+    }
+    if (member.storage == ctx_.options.storage) trace.start = ctx_.options.start;
+    replaced.traces.push_back(trace);
+  }
   std::vector<model::Predecessor> all = own->lineage.predecessors;
   all.insert(all.begin(), std::move(replaced));
   if (all.size() > model::kPredecessorsMax) all.pop_back();
@@ -181,6 +193,7 @@ absl::Status Rivals::Finish(std::vector<model::Predecessor> predecessors) {
   PANDO_RETURN_IF_ERROR(Store({.predecessors = std::move(predecessors)}));
   ctx_.is_unfinished.Mutable() = false;
   ctx_.raft.SetPassive(false);
+  if (ctx_.state.UpdateWithdrawals()) ctx_.PublishWithdrawals();
   return absl::OkStatus();
 }
 

@@ -1,8 +1,8 @@
 // Rivals keeps what this server knows about the line of its ensemble, and acts when it meets
 // another ensemble (lifecycle/rivalry.h).
 //
-// A server stops for a rival by recording that and restarting. It then serves no client, takes no
-// part in Raft, and calls nobody, until a command replaces its data.
+// A server stops for a rival by recording that and restarting. It then serves no client and takes
+// no part in Raft, until a command replaces its data. Every server refuses its calls.
 //
 // Invariant: the lineage changes only after the observer has stored the change.
 //
@@ -46,7 +46,8 @@ class Rivals {
   // Takes the list of predecessors from a connected server of this ensemble, if this one lacks it.
   void LearnPredecessors();
   // Returns the record of this server's ensemble for a successor that it is about to build, and the
-  // records before it. There are none if it belongs to no ensemble.
+  // records before it. There are none if it belongs to no ensemble. REQUIRES: the state is not on
+  // the worker.
   std::vector<model::Predecessor> PredecessorsOfSuccessor();
   // Stores the predecessors of the successor that this server has built, which finishes it.
   absl::Status Finish(std::vector<model::Predecessor> predecessors);
@@ -54,7 +55,9 @@ class Rivals {
  private:
   lifecycle::OwnFacts OwnFacts() const;
   std::optional<model::LogPosition> LastWrite() const;
-  std::map<model::StorageId, model::StartCount> Writers() const;
+  // These two are as in lifecycle::OwnFacts.
+  std::map<model::StorageId, model::WriteNumber> AppliedWrites() const;
+  std::map<model::StorageId, model::WriteNumber> LoggedWrites() const;
   absl::Status Store(model::Lineage lineage);
   void StopFor(model::ClusterId rival);
 

@@ -102,7 +102,9 @@ void Successions::Refuse(std::string_view obstacle, const Responder& responder) 
 }
 
 base::Instant Successions::next_deadline() const {
-  if (ctx_.shutting_down()) return base::kNever;
+  // The end of the worker's job is an event, after which Tick runs again.
+  const bool needs_state = std::holds_alternative<model::Succession>(cause_);
+  if (ctx_.shutting_down() || (needs_state && ctx_.state.on_worker())) return base::kNever;
   if (!unfinished_) return due_;
   return ctx_.started + std::chrono::milliseconds(unfinished_->finish_within_ms);
 }
