@@ -41,6 +41,7 @@ type core struct {
 	endpoints *endpoints
 	backlog   *backlog
 	watches   *watches
+	ownHolds  ownHolds
 	cancel    context.CancelCauseFunc // ends the session
 	opened    chan struct{}
 	ended     chan struct{}

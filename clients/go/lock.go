@@ -133,6 +133,7 @@ func (l *Lock) Release(ctx context.Context) error {
 func (l *Lock) end(loss error) {
 	l.once.Do(func() {
 		l.cancel(loss)
+		l.claim.session.ownHolds.change(l.claim.name, -1)
 		if loss != nil {
 			close(l.lost)
 		}
@@ -240,6 +241,9 @@ func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) 
 	defer func() { <-s.lineage.waiting }()
 	s.queued.Add(1)
 	defer s.queued.Add(-1)
+	ended := make(chan struct{})
+	defer close(ended)
+	go s.ownHolds.follow(c.name, &s.lineage.log, ended)
 	c.session = s
 	var busy error // set once a server has said that others hold the lock
 	for {
@@ -296,6 +300,7 @@ func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
 	}
 	lock.ctx, lock.cancel = context.WithCancelCause(context.Background())
 	lock.work = lock.ctx
+	c.session.ownHolds.change(c.name, 1)
 	go func() { lock.end(lock.awaitLoss(watch)) }()
 	return lock, nil
 }

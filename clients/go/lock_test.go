@@ -292,3 +292,25 @@ func TestForeignLeader(t *testing.T) {
 	failed(t, second(session.Leader(ctx, w.root)), pando.InvalidArgument)
 	failed(t, second(pull(t, session.Observe(ctx, w.root))()), pando.InvalidArgument)
 }
+
+func TestWaitForTheOwnSessionIsLogged(t *testing.T) {
+	w, log, ctx := newWorld(t), &journal{}, t.Context()
+	session := w.connect(pando.Options{Logger: log.logger()})
+	check(t, must(session.Lock(ctx, w.root, exclusive))(t).Release(ctx))
+	other := must(w.connect(pando.Options{}).Lock(ctx, w.root, exclusive))(t)
+	w.awaitPlaces(session, 1)
+	// This wait begins first, so a warning of it would also come first.
+	first := w.enqueue(ctx, session, exclusive)
+	own, second := w.root+"-own", make(chan attempt, 1)
+	held := must(session.Lock(ctx, own, exclusive))(t)
+	go func() {
+		lock, err := session.Lock(ctx, own, exclusive)
+		second <- attempt{lock, err}
+	}()
+	log.await(t, "the same session holds", "path="+own)
+	same(t, log.count("the same session holds"), 1)
+	check(t, other.Release(ctx))
+	check(t, held.Release(ctx))
+	w.granted(first)
+	w.granted(second)
+}

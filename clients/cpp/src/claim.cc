@@ -73,6 +73,7 @@ absl::Status Claim::Acquire(bool on_successor) {
     core_ = *std::move(open);
   }
   const auto begin = [self = shared_from_this()](const Core::Done& done) {
+    self->core_->own_holds().BeginWait(self.get(), self->name_);
     self->Wait();
     done(absl::OkStatus());
   };
@@ -231,7 +232,9 @@ void Claim::Poll() {
 }
 
 void Claim::Confirmed() {
-  if (!std::exchange(was_held_, true)) acquired_.Set(absl::OkStatus());
+  if (std::exchange(was_held_, true)) return;
+  core_->own_holds().BeginHold(this, name_);
+  acquired_.Set(absl::OkStatus());
 }
 
 void Claim::Gone() {
@@ -270,6 +273,7 @@ void Claim::SignalLoss() {
 
 void Claim::Stop() {
   stopped_ = true;
+  core_->own_holds().End(this, name_);
   if (watch_) core_->Unwatch(std::exchange(watch_, nullptr));
   // Posted, because the call may not have begun yet.
   if (auto call = wait_.lock()) core_->Post([call = std::move(call)] { call->End(Closed()); });

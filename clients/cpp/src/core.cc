@@ -54,7 +54,9 @@ Core::Core(Options options, Kind kind, Core* original)
       }),
       search_(threads_.get(), options_.ordered_endpoints),
       lease_(loop_, options_, [this] { OnLeaseExpired(); }),
-      succession_(this, loop_) {}
+      succession_(this, loop_),
+      own_holds_(loop_,
+                 [this](const std::string& text) { Log(absl::LogSeverity::kWarning, text); }) {}
 
 // --- Thread-safe ---------------------------------------------------------------------------------
 

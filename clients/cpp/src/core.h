@@ -29,6 +29,7 @@
 #include "link.h"
 #include "loop.h"
 #include "operation.h"
+#include "own_holds.h"
 #include "pando/client/acl.h"
 #include "pando/client/options.h"
 #include "repeated_call.h"
@@ -102,6 +103,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   // How often it has loaded the identities after a denial, whatever the outcome was.
   int64_t renewals_count() const { return renewals_count_; }
   Succession& succession() { return succession_; }
+  OwnHolds& own_holds() { return own_holds_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
   // The claims with WaitOptions::per_session that are trying to leave their places, by name.
   std::map<std::string, std::weak_ptr<Claim>>& leaving_claims() { return leaving_claims_; }
@@ -169,6 +171,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   Search search_;
   Lease lease_;
   Succession succession_;
+  OwnHolds own_holds_;
   int64_t last_claim_id_ = 0;
   std::map<std::string, std::weak_ptr<Claim>> leaving_claims_;
   std::set<std::shared_ptr<RepeatedCall>> calls_;

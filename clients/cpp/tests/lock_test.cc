@@ -7,6 +7,7 @@
 #include <future>
 #include <latch>
 
+#include "log_lines.h"
 #include "pando/v1/lock.grpc.pb.h"
 #include "world.h"
 
@@ -28,6 +29,28 @@ TEST_F(Locks, FencingTokensIncreaseWithEachHolder) {
   EXPECT_GT(second->fencing_token(), token);
   EXPECT_TRUE(second->Release().ok());
   Must(Lock::Take(ann.get(), name, seconds(0)));
+}
+
+TEST_F(Locks, WaitForTheOwnSessionIsLogged) {
+  LogLines log;
+  const auto ann = World::Connect({.log = log.Sink()}), bob = World::Connect();
+  const std::string own = root_ + "/own", foreign = root_ + "/foreign";
+  const auto wait_for = [&](const std::string& name) {
+    return std::async(std::launch::async, [&ann, name] { return ann->Lock(name); });
+  };
+  EXPECT_TRUE(Must(ann->Lock(foreign))->Release().ok());
+  auto foreign_hold = Must(bob->Lock(foreign));
+  // This wait begins first, so a warning of it would also come first.
+  auto first = wait_for(foreign);
+  auto own_hold = Must(ann->Lock(own));
+  auto second = wait_for(own);
+  EXPECT_TRUE(Eventually(
+      [&] { return log.Count("WARNING .* waits for " + own + ", which the same session") == 1; }));
+  EXPECT_EQ(log.Count(foreign), 0);
+  foreign_hold.reset();
+  own_hold.reset();
+  Must(first.get());
+  Must(second.get());
 }
 
 // The session's thread must not wait.

@@ -61,13 +61,24 @@ export interface QueueRpcs {
 export interface Grant {
   core: Core;
   rpcs: QueueRpcs;
+  /** The path of the lock or the election. */
+  name: string;
   place: LockResponse;
   /** Undefined while the server has no room for it. */
   watch: Watch | undefined;
 }
 
 /** Waits until a new claim is granted. After any error, the claim leaves the queue. */
-export async function claim(
+export function claim(
+  core: Core,
+  rpcs: QueueRpcs,
+  request: LockRequest,
+  options: WaitOptions,
+): Promise<Grant> {
+  return core.ownHolds.follow(request.name, core.settings.log, wait(core, rpcs, request, options));
+}
+
+async function wait(
   core: Core,
   rpcs: QueueRpcs,
   request: LockRequest,
@@ -98,7 +109,13 @@ export async function claim(
       if (SESSION_PLACE.test(place.ownershipPath)) {
         throw outdated("the locks and elections");
       }
-      return { core, rpcs, place, watch: await watchPlace(core, place, signal) };
+      return {
+        core,
+        rpcs,
+        name: request.name,
+        place,
+        watch: await watchPlace(core, place, signal),
+      };
     } catch (thrown) {
       const which = { ownershipPath: "", name: request.name, claimId };
       const left = place ? leavePlace(core, rpcs, place.ownershipPath) : leave(core, rpcs, which);
@@ -203,11 +220,13 @@ export class Claim {
   readonly #grant: Grant;
   readonly #lost = new AbortController();
   readonly #use = new SingleUse();
+  readonly #endHold: () => void;
   #left: Promise<void> | undefined;
 
   /** @internal */
   constructor(grant: Grant) {
     this.#grant = grant;
+    this.#endHold = grant.core.ownHolds.add(grant.name);
     this.fencingToken = grant.place.fencingToken;
     this.ownershipPath = grant.place.ownershipPath;
     this.guard = equals(this.ownershipPath, CompareSubject.CREATE_REVISION, this.fencingToken);
@@ -261,6 +280,7 @@ export class Claim {
 
   async #leave(): Promise<void> {
     const { core, rpcs, watch } = this.#grant;
+    this.#endHold();
     watch?.close();
     try {
       await leavePlace(core, rpcs, this.ownershipPath);

@@ -36,6 +36,7 @@ import type { Lease } from "./lease.js";
 import { Link } from "./link.js";
 import { type Answer, type Body, Operation } from "./operation.js";
 import { positive, type Settings } from "./options.js";
+import { OwnHolds } from "./own-holds.js";
 import type { ReadOptions } from "./requests.js";
 import { findPreferred, type Move, probe } from "./spreading.js";
 import { Connection } from "./stream.js";
@@ -74,6 +75,7 @@ export class Core implements Lease {
   /** This is OpenResponse.acceptsSharedData. */
   sharesData = false;
   state: SessionEvent | undefined;
+  readonly ownHolds = new OwnHolds();
 
   readonly #backlog = new Backlog();
   readonly #streams = new StreamBudget();

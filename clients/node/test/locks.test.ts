@@ -216,3 +216,20 @@ test("a lock that is released or lost can still be disposed of", async () => {
   await eventually("the loss", async () => lost.lost.aborted);
   await lost[Symbol.asyncDispose]();
 });
+
+test("a wait for the own session is logged", async () => {
+  const warnings: string[] = [];
+  const logger = { info() {}, warn: (line: string) => warnings.push(line), error() {} };
+  const session = await world.connect(undefined, { ...PATIENT, logger });
+  const [own, foreign] = [`${world.root}/own`, `${world.root}/foreign`];
+  await (await session.lock(foreign)).release();
+  const other = await (await world.connect(undefined, PATIENT)).lock(foreign);
+  // This wait begins first, so a warning of it would also come first.
+  const first = session.lock(foreign);
+  const held = await session.lock(own);
+  const second = session.lock(own);
+  const count = (text: string) => warnings.filter((line) => line.includes(text)).length;
+  await eventually("the warning", () => count(`waits for ${own}, which the same session`) > 0);
+  assert.equal(count(foreign), 0);
+  await Promise.all([other.release(), held.release(), first, second]);
+});

@@ -106,3 +106,25 @@ def test_tasks_share_a_mutex_and_may_be_cancelled(
             assert not await session.children(root)
 
     asyncio.run(asyncio.wait_for(main(), PATIENCE))
+
+
+@pytest.mark.parametrize("way", ["mutex", "lock", "campaign", "kept lock"])
+def test_a_wait_for_the_own_session_is_logged(
+    connect: Connect, root: str, caplog: pytest.LogCaptureFixture, way: str
+) -> None:
+    session, own, foreign = connect(), f"{root}/own", f"{root}/foreign"
+    session.lock(foreign).release()
+    other = connect().lock(foreign)
+    kept = session.lock(own) if way == "kept lock" else session.mutex(own)
+
+    def job() -> None:
+        with getattr(session, way)(own) if way in ("lock", "campaign") else kept:
+            pass
+
+    with ThreadPoolExecutor(2) as pool, other, kept:
+        # This wait begins first, so a warning of it would also come first.
+        pool.submit(session.lock, foreign)
+        eventually(lambda: describe(session, foreign).waiting)
+        pool.submit(job)
+        eventually(lambda: f"waits for {own}, which the same session holds" in caplog.text)
+        assert foreign not in caplog.text

@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use tokio::select;
 use tokio::time::{timeout, Instant};
 
 use crate::credentials::DENIED_PAUSE;
 use crate::exit::ExitGuard;
+use crate::own_holds::OwnHold;
 use crate::session::ENDLESS;
 use crate::successors::REFUSED_PAUSE;
 use crate::v1::latest::election_service_client::ElectionServiceClient;
@@ -93,6 +95,8 @@ pub(crate) struct Claim {
     was_denied_entry: bool,
     /// Empty until it is granted.
     pub place: LockResponse,
+    /// Exists while the program holds the place.
+    hold: Option<OwnHold>,
 }
 
 impl Claim {
@@ -110,6 +114,7 @@ impl Claim {
         let opening = session.with_timeout(if timeout.is_zero() { grace } else { timeout });
         let session =
             &opening.pin().await.map_err(|error| outage_unless_busy(error, &request.name))?;
+        let own_holds = session.life().own_holds.clone();
         loop {
             let claim_id = session.life().next_claim();
             // Only the identities that took a place may use it, so new ones need a new claim.
@@ -124,6 +129,7 @@ impl Claim {
                 leaving: Some(UnlockRequest { name, claim_id, ..Default::default() }),
                 was_denied_entry: false,
                 place: LockResponse::default(),
+                hold: None,
             };
             let enter = |connection, header| {
                 let wait_timeout_ms = left().map(|left| left.as_micros().div_ceil(1000) as i64);
@@ -132,7 +138,10 @@ impl Claim {
                 async move { service.enter(connection, request).await.map_err(mark_busy) }
             };
             let patient = session.with_timeout(left().map_or(ENDLESS, |left| left + grace));
-            let entered = patient.call_on_each_link(enter).await;
+            let entered = select! {
+                entered = patient.call_on_each_link(enter) => entered,
+                never = own_holds.follow(&request.name) => match never {},
+            };
             claim.was_denied_entry = entered.as_ref().is_err_and(Error::is_denial);
             claim.place = match entered {
                 Err(error) if error.reason == Reason::NoNode || is_outdated(&error) => continue,
@@ -149,7 +158,10 @@ impl Claim {
                 // The place was deleted as soon as it was granted.
                 Err(error) if error.reason == Reason::NoNode => {}
                 Err(error) if is_outdated(&error) => {}
-                watch => return Ok((claim, watch?)),
+                watch => {
+                    claim.hold = Some(own_holds.add(&request.name));
+                    return Ok((claim, watch?));
+                }
             }
         }
     }
@@ -173,6 +185,7 @@ impl Claim {
     }
 
     pub async fn leave(mut self) -> Result<()> {
+        self.hold = None;
         let request = self.leaving.take().expect("it leaves once");
         self.service.leave(self.session.clone(), request).await
     }

@@ -28,6 +28,7 @@ mod lock;
 mod logging;
 mod node;
 mod options;
+mod own_holds;
 mod pem;
 mod profile;
 mod progress;

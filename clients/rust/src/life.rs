@@ -18,6 +18,7 @@ use crate::connection::{Connection, Identities, Signer};
 use crate::events::{Event, Events};
 use crate::exit::ExitGuard;
 use crate::logging::log;
+use crate::own_holds::OwnHolds;
 use crate::v1;
 use crate::v1::latest::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
@@ -48,6 +49,7 @@ pub(crate) struct Life {
     events: Arc<Events>,
     pub backlog: Backlog,
     pub watches: Arc<Watches>,
+    pub own_holds: OwnHolds,
     /// Notified when the session has to be closed.
     pub closing: Notify,
     /// Notified when a server has denied a request, so that the identities are asked for again.
@@ -83,6 +85,7 @@ impl Life {
         Ok(Self {
             backlog: Backlog::default(),
             watches: Arc::default(),
+            own_holds: OwnHolds::default(),
             closing: Notify::new(),
             denied: Notify::new(),
             renewals_count: AtomicU64::new(0),

@@ -38,7 +38,8 @@ class Blocks(Resource):
         return self._client.clean_up(self._end())
 
     async def _begin(self) -> Self:
-        seconds = await self._turn.take()
+        with self._client.lineage.own_holds.waiting_for(self._path):
+            seconds = await self._turn.take()
         try:
             self.holding = Holding(await self._acquire(seconds), self._acquire, self._timeout)
         except BaseException:

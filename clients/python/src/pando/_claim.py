@@ -78,11 +78,16 @@ class Claim(Resource):
         self.fencing_token = 0
         self.lost: Future[None] = Future()
         self._core = client.core
+        self._own_holds = client.lineage.own_holds
         self._request = request
         self._service = _SERVICES[type(request)]
         self._node: NodeWatch | None = None
         self._is_acquired = False
         self._releasing: asyncio.Task[PandoError | None] | None = None
+
+    @property
+    def path(self) -> str:
+        return self._request.name
 
     @property
     def description(self) -> str:
@@ -106,12 +111,15 @@ class Claim(Resource):
         seconds = math.inf if timeout is None else timeout
         deadline = asyncio.get_running_loop().time() + seconds
         try:
-            while not await self._take_place(await self._wait_in_queue(deadline, seconds), timeout):
-                pass
+            with self._own_holds.waiting_for(self.path):
+                granted = await self._wait_in_queue(deadline, seconds)
+                while not await self._take_place(granted, timeout):
+                    granted = await self._wait_in_queue(deadline, seconds)
         except BaseException:
             self._start_release()
             raise
         self._is_acquired = True
+        self._own_holds.add(self.path, self)
         return self
 
     async def release(self, seconds: float) -> None:
@@ -204,6 +212,7 @@ class Claim(Resource):
 
     def _start_release(self) -> asyncio.Task[PandoError | None]:
         if self._releasing is None:
+            self._own_holds.discard(self.path, self)
             self._releasing = background(self._give_up_place(self._request.claim_id))
             if self._node is not None:
                 self._node.close()

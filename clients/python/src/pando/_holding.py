@@ -32,7 +32,8 @@ class Holding(Resource):
                 f"{self.claim.description} is not reentrant, and this thread or task has begun a"
                 " `with` block of the same object"
             )
-        seconds = await self._turn.take()
+        with self.claim.client.lineage.own_holds.waiting_for(self.claim.path):
+            seconds = await self._turn.take()
         try:
             if not self.claim.held:
                 await self._acquire_again(seconds)

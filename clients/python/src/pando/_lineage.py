@@ -14,6 +14,7 @@ from pando._core import Core, expire
 from pando._deadlines import Deadlines
 from pando._events import Events
 from pando._operation import Operation
+from pando._own_holds import OwnHolds
 from pando._worker import Log
 from pando.errors import (
     PandoError,
@@ -53,6 +54,7 @@ class Lineage(Generic[ClientT]):
         self.latest = first  # the last that was open
         self.ended_ids: set[int] = set()  # of the sessions that have been replaced
         self.log = Log()
+        self.own_holds = OwnHolds(self.log)
         self._opening: asyncio.Task[PandoError | None] | None = None
         self._tasks: set[asyncio.Task[Any]] = set()
         self._waiting: deque[Operation] = deque()  # for the next session

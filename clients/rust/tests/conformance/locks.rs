@@ -4,6 +4,7 @@ use std::future::IntoFuture;
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering::SeqCst};
 use std::time::Duration;
 
+use crate::programs::{lines_with, logged};
 use crate::world::{eventually, failed, soon, until, World, PATIENCE};
 use pando::v1::lock_service_client::LockServiceClient;
 use pando::v1::{DeleteRequest, DescribeRequest, LockPlace, SetAclRequest};
@@ -267,4 +268,25 @@ async fn a_forked_process_holds_nothing() {
     }
     assert_eq!(status, 0);
     assert!(lock.is_held());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn wait_for_the_own_session_is_logged() {
+    logged();
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let other = world.connect(world.options()).await;
+    let (own, foreign) = (format!("{}/own", world.root), format!("{}/foreign", world.root));
+    session.lock(&foreign).await.unwrap().release().await.unwrap();
+    let foreign_hold = other.lock(&foreign).await.unwrap();
+    // This wait begins first, so a warning of it would also come first.
+    let first = tokio::spawn(session.lock(&foreign).into_future());
+    let own_hold = session.lock(&own).await.unwrap();
+    let second = tokio::spawn(session.lock(&own).into_future());
+    let warning = format!("waits for {own}, which the same session holds");
+    eventually("the warning", async || lines_with(&["WARN", &warning]) == 1).await;
+    assert_eq!(lines_with(&[&foreign]), 0);
+    drop((foreign_hold, own_hold));
+    drop((first.await.unwrap().unwrap(), second.await.unwrap().unwrap()));
+    world.end().await;
 }

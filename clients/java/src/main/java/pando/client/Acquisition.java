@@ -109,6 +109,7 @@ final class Acquisition<H extends HeldLock> {
             Loop.Timer deadline = core.loop.schedule(patience, () -> unanswered(patience));
             result.whenComplete((lock, thrown) -> deadline.cancel());
           }
+          core.ownHolds.follow(core.loop, claim.name(), result);
           enter(enter, granted);
         };
     return core.loop.start(result, null, begin, this::abandon);
@@ -184,6 +185,9 @@ final class Acquisition<H extends HeldLock> {
         .whenComplete(
             (watching, thrown) -> {
               if (thrown == null) {
+                if (held.isHeld()) {
+                  core.ownHolds.add(claim);
+                }
                 result.complete(held);
               } else if (thrown instanceof PandoException.NoNode && !result.isDone()) {
                 held = null;

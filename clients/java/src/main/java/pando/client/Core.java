@@ -49,6 +49,7 @@ final class Core implements Lease {
   final Options options;
   final Loop loop;
   final Watches watches = new Watches(this::watchesChanged);
+  final OwnHolds ownHolds = new OwnHolds();
 
   private final AtomicInteger queued = new AtomicInteger(); // calls that wait in a lock's queue
   private final Queue<Operation<?>> submitted = new ConcurrentLinkedQueue<>();

@@ -98,7 +98,8 @@ public class HeldLock implements AutoCloseable {
       Log.write(
           Level.WARNING,
           claim.name()
-              + " was closed again, but is held only once: keep a Session.mutex, and acquire it for each try block");
+              + " was closed again, but is held only once: keep a Session.mutex, and acquire"
+              + " it for each try block");
     }
     release();
   }
@@ -125,6 +126,7 @@ public class HeldLock implements AutoCloseable {
   }
 
   private CompletableFuture<Void> leave() {
+    claim.core().ownHolds.remove(claim);
     claim.core().watches.remove(subscription);
     return claim.leave();
   }

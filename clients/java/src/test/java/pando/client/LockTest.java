@@ -52,6 +52,23 @@ class LockTest {
   }
 
   @Test
+  void waitForTheOwnSessionIsLogged() {
+    Session session = world.connect();
+    String own = world.root + "/own";
+    String foreign = world.root + "/foreign";
+    session.lock(foreign).release();
+    world.connect().lock(foreign);
+    // This wait begins first, so a warning of it would also come first.
+    session.async().lock(foreign, LockOptions.exclusive());
+    HeldLock held = session.lock(own);
+    var waiting = session.async().lock(own, LockOptions.exclusive());
+    warnings.await("waits for " + own + ", which the same session holds");
+    assertEquals(1, warnings.count("which the same session holds"));
+    held.release();
+    assertTrue(result(waiting).isHeld());
+  }
+
+  @Test
   void secondBlockOfOneLockIsReported() {
     HeldLock lock = world.connect().lock(world.root);
     for (int block = 0; block < 2; block++) {
