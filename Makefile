@@ -54,9 +54,10 @@ upgrade-test: programs
 	@scripts/install-deps tests
 	@scripts/upgrade-test $(ARGS)
 
-examples-test: needs-go programs
-	@scripts/install-deps tests
+examples-test: needs-go-node-rust programs
+	@scripts/install-deps tests java
 	@scripts/examples-test $(ARGS)
+	@scripts/compare-interfaces $(ARGS)
 
 sanitize:
 	@scripts/install-deps tests checks

@@ -1,0 +1,26 @@
+"""compare_rust.py OLD NEW: fails if the crate that cargo-public-api has listed in the file NEW
+breaks programs that were written for the one in OLD."""
+
+import pathlib
+import re
+import sys
+
+# Releases up to 0.3.0 have made these changes, so undoing one would break the later programs.
+RELEASED_CHANGE = re.compile(
+    r"impl \S+::(Ref)?UnwindSafe for pando::(Acquire|Campaign|Discovery|Leadership|Lock|Observer"
+    r"|Session|Signer|Transaction|TreeCache)"
+    r"|pub struct pando::Registration\(_\)"
+    r"|pub pando::v1::StatusResponse::(high_sequences|zookeeper_move): .*")
+
+old, new = (set(pathlib.Path(path).read_text().splitlines()) for path in sys.argv[1:])
+removed, added = ([item for item in sorted(items) if not RELEASED_CHANGE.fullmatch(item)]
+                  for items in (old - new, new - old))
+# A type may gain a trait, which removes the line that says that it lacks it.
+broken = [f"removed or changed: {item}" for item in removed if not re.match(r"impl(<.*>)? !", item)]
+# A program may name every field or variant of a type, unless that is marked as non_exhaustive or is
+# in `latest`, the module for the messages that grow.
+exhaustive = {match[1] for item in old if "non_exhaustive" not in item and "::latest::" not in item
+              and (match := re.search(r"\bpub (?:struct|enum) ([\w:]+)", item))}
+broken += [f"added to an exhaustive type: {item}" for item in added
+           if (member := re.match(r"pub (pando[\w:]*)::\w+", item)) and member[1] in exhaustive]
+sys.exit("\n".join(broken) or None)
