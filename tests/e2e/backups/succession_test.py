@@ -15,6 +15,10 @@ def state_of(server):
     return server.pando("get", "--linearizable", "/state", "--timeout=2s", check=False).stdout
 
 
+def reads(server):
+    return server.pando("get", "/state", "--timeout=1s", check=False).returncode == 0
+
+
 def aside(server):
     return list(server.data_dir.glob("before-recovery-*"))
 
@@ -60,9 +64,9 @@ class Succession(DoctorCase):
                            f"{value} on all servers")
         self.succeeds("member", "check-voters", len(self.servers))
 
-    def restore_in_background(self, timeout_s):
-        return self.popen([harness.PANDO, self.endpoints(), "restore", "--yes", self.backup,
-                           f"--timeout={timeout_s}s"], env=self.servers[0].environment(), stdout=subprocess.PIPE,
+    def in_background(self, timeout_s, *words):
+        command = [harness.PANDO, self.endpoints(), *words, "--yes", f"--timeout={timeout_s}s"]
+        return self.popen(command, env=self.servers[0].environment(), stdout=subprocess.PIPE,
                           stderr=subprocess.STDOUT)
 
     def interrupt_restore(self, timeout_s=10):
@@ -73,7 +77,7 @@ class Succession(DoctorCase):
         self.assert_served("ruined")
         # The start of a server syncs often, so the command is killed long before that has ended.
         (self.folder / "slow").write_text("pandod 200")
-        command = self.restore_in_background(timeout_s)
+        command = self.in_background(timeout_s, "restore", self.backup)
         (first,) = harness.wait_until(
             lambda: [one for one in self.servers if "restarting to replace" in one.log()],
             "a server that builds the successor")
@@ -108,7 +112,7 @@ class Succession(DoctorCase):
     def test_a_server_that_crashes_with_an_unfinished_restore_comes_back_with_its_old_data(self):
         first, others = self.interrupt_restore(harness.BEYOND_DEADLINE_S)
         self.expect({"unfinished-restore": []}, self.three, "members")
-        self.assertNotEqual(first.pando("get", "/state", "--timeout=1s", check=False).returncode, 0)
+        self.assertFalse(reads(first))
         first.kill()
         saved = self.pando("snapshot", "save", "--from-data-dir", first.data_dir,
                            self.folder / "offline", check=False)
@@ -127,7 +131,7 @@ class Succession(DoctorCase):
         self.succeeds("set", "/state", "acknowledged", at=running)
         for server in running:
             (self.folder / f"slow-{server.id}").write_text("pandod 200")
-        command = self.restore_in_background(harness.BEYOND_DEADLINE_S)
+        command = self.in_background(harness.BEYOND_DEADLINE_S, "restore", self.backup)
         harness.wait_until(lambda: all("restarting to replace" in one.log() for one in running),
                            "the restart of both servers")
         command.kill()
@@ -165,8 +169,7 @@ class Succession(DoctorCase):
         self.wait_until_stopped(*others)
         self.assertEqual([aside(server) for server in others], [[], []])
         self.assertEqual(others[0].metrics()["pando_stopped_for_rival"], 1)
-        self.assertNotEqual(others[0].pando("get", "/state", "--timeout=1s", check=False).returncode,
-                            0)
+        self.assertFalse(reads(others[0]))
         self.assertIn("--lost 2,3", self.pando("recover-quorum", "--yes", check=False).stderr)
         advice = self.expect({"separate-ensembles": []}, self.three, "members").text(
             "separate-ensembles")
@@ -202,9 +205,7 @@ class Succession(DoctorCase):
         first.start(env=self.faulty(FAULT_SYNC_FILE=str(self.folder / "slow")))
         (self.folder / "slow").write_text("pandod 200")
         restarts = first.log(1 << 30).count("restarting to replace")
-        command = self.popen([harness.PANDO, self.endpoints(), "recover-quorum", "--yes", "--lost=1",
-                              f"--timeout={harness.BEYOND_DEADLINE_S}s"], env=first.environment(),
-                             stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        command = self.in_background(harness.BEYOND_DEADLINE_S, "recover-quorum", "--lost=1")
         harness.wait_until(lambda: first.log(1 << 30).count("restarting to replace") > restarts,
                            "the restart of the serving side")
         command.kill()

@@ -179,11 +179,6 @@ pub struct RestoreRequest {
     /// The successor's revisions begin above this one.
     #[prost(int64, tag = "5")]
     pub above_revision: i64,
-    /// If set, the successor serves only after FinishSuccessor. If that has not come this long after
-    /// the server's restart, or if the server restarts again, it goes back to its old data. At most an
-    /// hour. 0: the successor is finished as soon as the server has restarted.
-    #[prost(int64, tag = "6")]
-    pub finish_within_ms: i64,
 }
 /// Generated client implementations.
 pub mod cluster_service_client {

@@ -457,13 +457,6 @@ pub struct ServerState {
     /// Revision of the last entry in its log, which need not be committed.
     #[prost(int64, tag = "8")]
     pub last_log_revision: i64,
-    /// One of empty, restored, disowned, joining, repairing and member. Not set before version 0.5.0.
-    #[prost(bool, tag = "13")]
-    pub has_unfinished_successor: bool,
-    /// Itself and, while it belongs to no ensemble, the servers that are connected to it or are in its
-    /// --initial-cluster. Each has the role that it would have as a member.
-    #[prost(fixed64, tag = "14")]
-    pub rival_cluster_id: u64,
 }
 /// What an ensemble that began with ZooKeeper's data remembers of that.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -726,15 +719,6 @@ pub struct RecoverQuorumRequest {
     /// Identifies the caller.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<RequestHeader>,
-    /// ServerState.storage_id of the server that is meant. 0: any server.
-    #[prost(fixed64, tag = "2")]
-    pub storage_id: u64,
-    /// The successor's revisions begin above this one.
-    #[prost(int64, tag = "3")]
-    pub above_revision: i64,
-    /// As in RestoreRequest.
-    #[prost(int64, tag = "4")]
-    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -798,11 +782,6 @@ pub struct RestoreRequest {
     /// The successor's revisions begin above this one.
     #[prost(int64, tag = "5")]
     pub above_revision: i64,
-    /// If set, the successor serves only after FinishSuccessor. If that has not come this long after
-    /// the server's restart, or if the server restarts again, it goes back to its old data. At most an
-    /// hour. 0: the successor is finished as soon as the server has restarted.
-    #[prost(int64, tag = "6")]
-    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -852,10 +831,6 @@ pub struct FollowSuccessorRequest {
     /// Cluster id of the successor.
     #[prost(fixed64, tag = "3")]
     pub successor_id: u64,
-    /// For a successor that is unfinished: the storage id that its server had before. A call from that
-    /// data directory shows that the successor was abandoned, and this server then puts its data back.
-    #[prost(fixed64, tag = "4")]
-    pub source_storage_id: u64,
 }
 /// Confirms that the server belongs to the successor, or is about to restart.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]

@@ -43,10 +43,23 @@ const ADDED_FIELDS: &Fields = &[
 ];
 
 /// The new fields that `latest` lacks, too. A second version of their messages would change the
-/// type of a field that `latest` had in a release.
+/// type of a field or of an argument that `latest` had in a release.
 const OMITTED_FIELDS: &Fields = &[
     ("CheckOperation", &["expected_acl_version"]),
-    ("ServerState", &["phase", "known_servers", "start_id", "restore_error"]),
+    ("FollowSuccessorRequest", &["source_storage_id"]),
+    ("RecoverQuorumRequest", &["storage_id", "above_revision", "finish_within_ms"]),
+    ("RestoreRequest", &["finish_within_ms"]),
+    (
+        "ServerState",
+        &[
+            "phase",
+            "known_servers",
+            "start_id",
+            "restore_error",
+            "has_unfinished_successor",
+            "rival_cluster_id",
+        ],
+    ),
 ];
 
 fn full_name(name: &str) -> String {

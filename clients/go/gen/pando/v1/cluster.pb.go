@@ -505,8 +505,8 @@ type ServerState struct {
 	RestoreError string `protobuf:"bytes,12,opt,name=restore_error,json=restoreError,proto3" json:"restore_error,omitempty"`
 	// Whether it has built a successor, and waits for FinishSuccessor.
 	HasUnfinishedSuccessor bool `protobuf:"varint,13,opt,name=has_unfinished_successor,json=hasUnfinishedSuccessor,proto3" json:"has_unfinished_successor,omitempty"`
-	// Id of the ensemble for which it has stopped serving. It keeps its data until an operator decides
-	// between the two. 0: it has not stopped for another ensemble.
+	// Id of the ensemble for which it has stopped serving. It keeps its data until an operator
+	// decides between the two. 0: it has not stopped for another ensemble.
 	RivalClusterId uint64 `protobuf:"fixed64,14,opt,name=rival_cluster_id,json=rivalClusterId,proto3" json:"rival_cluster_id,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
