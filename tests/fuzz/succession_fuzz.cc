@@ -3,8 +3,8 @@
 #include "fuzz.h"
 
 FUZZ(bytes) {
-  using namespace pando;
-  fuzz::ComesBack<model::Lineage>(bytes, codec::DecodeLineage, codec::EncodeLineage);
+  namespace codec = pando::codec;
+  pando::fuzz::ComesBack<pando::model::Lineage>(bytes, codec::DecodeLineage, codec::EncodeLineage);
   if (const auto summary = codec::DecodeEnsembleSummary(bytes))
     CHECK(*codec::DecodeEnsembleSummary(codec::EncodeEnsembleSummary(summary.get())) == *summary);
 }

@@ -21,6 +21,7 @@ inline constexpr size_t kPredecessorsMax = 16;
 struct LogPosition {
   Term term = {};
   Revision revision = {};
+  // NOLINTNEXTLINE(modernize-use-nullptr)
   friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
 };
 
@@ -29,6 +30,7 @@ struct LogPosition {
 struct WriteNumber {
   StartCount start = {};
   SourceNumber number = {};
+  // NOLINTNEXTLINE(modernize-use-nullptr)
   friend auto operator<=>(const WriteNumber&, const WriteNumber&) = default;
 };
 

@@ -150,7 +150,7 @@ void SimCommand::Send(const cli::ServerCall& call,
     if (options_.trace) {
       options_.trace(absl::StrCat(
           "the command sends ",
-          std::visit([](const auto& one) { return std::string(one.GetTypeName()); }, call.request),
+          std::visit([](const auto& one) { return absl::StrCat(one.GetTypeName()); }, call.request),
           " to server ", call.server));
     }
     if (is_order && options_.backup) server->Upload(*options_.backup);
