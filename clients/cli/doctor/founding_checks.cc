@@ -139,7 +139,7 @@ std::optional<Finding> JudgeEnsembles(const Survey& survey) {
         Severity::kWarning,
         "unfinished-restore",
         {},
-        std::string(settled.message()),
+        absl::StrCat(settled.message()),
         "Wait for that, or restart the server. If the command has failed, run it again."};
   }
   if (const absl::Status one = CheckOneEnsemble(survey); !one.ok()) {
@@ -156,17 +156,22 @@ std::optional<Finding> JudgeEnsembles(const Survey& survey) {
                    AdviceOnSplit(survey)};
   }
   if (stopped.empty()) return std::nullopt;
+  std::string advice = AdviceOnStoppedMembers(survey);
+  if (advice.empty()) {
+    advice = absl::StrCat(
+        "To keep that cluster, add its servers to --endpoints, and run `pando "
+        "recover-quorum --lost ",
+        absl::StrJoin(stopped, ","),
+        "`. If it is gone for good, run `pando recover-quorum`, which says what else "
+        "it needs.");
+  }
   return Finding{
       Severity::kCritical,
       "stopped-for-rival",
       {stopped.begin(), stopped.end()},
       absl::StrCat("it has stopped serving and keeps its data, because it has met cluster ",
                    ClusterIdText(rival), " of the same line, of which no server answers"),
-      absl::StrCat("To keep that cluster, add its servers to --endpoints, and run `pando "
-                   "recover-quorum --lost ",
-                   absl::StrJoin(stopped, ","),
-                   "`. If it is gone for good, run `pando recover-quorum`, which says what else "
-                   "it needs.")};
+      advice};
 }
 
 }  // namespace

@@ -99,6 +99,24 @@ absl::Status CheckOneEnsemble(const Survey& survey) {
   return absl::OkStatus();
 }
 
+absl::Status CheckOneFounding(const Survey& survey) {
+  for (const Survey::Answer& one : survey.answers) {
+    const auto& foreign = one.status.server().other_founding_ids();
+    for (const Survey::Answer& other : survey.answers) {
+      if (one.cluster() == 0 || other.cluster() != one.cluster() || !IsRelevant(survey, one) ||
+          std::ranges::find(foreign, other.id()) == foreign.end()) {
+        continue;
+      }
+      return absl::FailedPreconditionError(absl::StrCat(
+          ServerAt(one), " and ", ServerAt(other),
+          " have the data of two ensembles that were founded with the same --cluster-id, and "
+          "nothing was changed. Choose the one that counts, start the servers of the other on the "
+          "right volumes or on empty ones, and run this command again"));
+    }
+  }
+  return absl::OkStatus();
+}
+
 bool AreRelated(uint64_t a, uint64_t b) {
   return a == 0 || b == 0 || model::AreRelated(model::ClusterId(a), model::ClusterId(b));
 }

@@ -20,6 +20,10 @@ std::string ServersText(const std::set<int64_t>& ids);
 // Returns FAILED_PRECONDITION, and names them, if the servers belong to separate ensembles.
 absl::Status CheckOneEnsemble(const Survey& survey);
 
+// Returns FAILED_PRECONDITION if two servers have the same cluster id, but the data of two
+// foundings. Their logs cannot be compared, so only the operator can say which one counts.
+absl::Status CheckOneFounding(const Survey& survey);
+
 // Returns true if the two ids are of one ensemble, before and after restores, or if one is 0.
 bool AreRelated(uint64_t a, uint64_t b);
 

@@ -125,6 +125,24 @@ TEST_F(Comparison, AVoterThatTheSurvivorHearsCannotBeDeclaredLost) {
   EXPECT_THAT(Refusal({2, 3}), testing::HasSubstr("server 2, but it is running"));
 }
 
+TEST_F(Comparison, TheLogsOfTwoFoundingsCannotBeCompared) {
+  AddWithLog(1, {1, 2, 3}, 2, 900);
+  AddWithLog(3, {1, 2, 3}, 7, 10);
+  AddEmpty(2);
+  survey_.answers[0].status.mutable_server()->add_other_founding_ids(3);
+  EXPECT_THAT(Refusal(), testing::HasSubstr("server 1 at client-1 and server 3 at client-3 have"));
+  survey_.answers.erase(survey_.answers.begin() + 1);
+  AddEmpty(3);
+  EXPECT_EQ(PlanRecovery(survey_, {}).value().survivor, 1);
+}
+
+TEST_F(Comparison, AStoppedMemberBesideALeaderIsToldToStartEmpty) {
+  Add(3, {1, 2, 3}).status.mutable_server()->set_rival_cluster_id(kTheirs);
+  EXPECT_EQ(AdviceOnStoppedMembers(survey_), "");
+  Add(1, {1, 2, 3}).status.set_leader_id(1);
+  EXPECT_THAT(Refusal({3}), testing::HasSubstr("start server 3 on an empty data directory"));
+}
+
 TEST_F(Comparison, TheLogOfAnOldReleaseCannotBeCompared) {
   Add(1, {1, 2, 3}).status.clear_server();
   EXPECT_THAT(Refusal({2, 3}), testing::HasSubstr("server 1 is too old"));

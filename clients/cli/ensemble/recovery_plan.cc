@@ -65,10 +65,13 @@ absl::Status SetRivalsApart(const std::set<int64_t>& declared_lost, Survey* surv
 }
 
 // Returns the plan for an ensemble that has a leader, whose only task is to give up the rivals.
-absl::StatusOr<RecoveryPlan> PlanBesideLeader(const Survey::Answer& member, RecoveryPlan plan) {
+absl::StatusOr<RecoveryPlan> PlanBesideLeader(const Survey& survey, const Survey::Answer& member,
+                                              RecoveryPlan plan) {
   if (plan.rivals.empty()) {
+    const std::string advice = AdviceOnStoppedMembers(survey);
     return absl::FailedPreconditionError(absl::StrCat(
-        "server ", member.status.leader_id(), " leads the ensemble, so it needs no recovery"));
+        "server ", member.status.leader_id(), " leads the ensemble, so it needs no recovery",
+        advice.empty() ? "" : ". ", advice));
   }
   plan.cluster = member.cluster();
   plan.survivor = member.status.leader_id();
@@ -122,10 +125,11 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& whole_survey,
         "has it, restore a backup (docs/disaster-recovery.md)");
   }
   for (const Survey::Answer* one : survey.OfEnsemble()) {
-    if (one->status.leader_id() != 0) return PlanBesideLeader(*one, std::move(plan));
+    if (one->status.leader_id() != 0) return PlanBesideLeader(survey, *one, std::move(plan));
     PANDO_RETURN_IF_ERROR(CheckSurvivor(*one));
     plan.stopped_for = std::max(plan.stopped_for, one->status.server().rival_cluster_id());
   }
+  PANDO_RETURN_IF_ERROR(CheckOneFounding(survey));
   for (const int64_t id : declared_lost) {
     if (!plan.rivals.contains(id)) {
       PANDO_RETURN_IF_ERROR(CheckDeclaredLost(census, id));
@@ -201,6 +205,19 @@ std::string CommandsThatDecide(const Survey& survey) {
                      serves ? ", which serves, " : ", which does not serve, ", how, "."));
   }
   return absl::StrJoin(choices, " ");
+}
+
+std::string AdviceOnStoppedMembers(const Survey& survey) {
+  std::set<int64_t> stopped;
+  bool has_leader = false;
+  for (const Survey::Answer* answer : survey.OfEnsemble()) {
+    if (answer->status.server().rival_cluster_id() != 0) stopped.insert(answer->id());
+    has_leader |= answer->status.leader_id() != 0;
+  }
+  if (stopped.empty() || !has_leader) return "";
+  return absl::StrCat("The other members go on without ", ServersText(stopped),
+                      ". If the rival is gone for good, start ", ServersText(stopped),
+                      " on an empty data directory, which the leader then fills.");
 }
 
 std::string RecoveryPlanText(const RecoveryPlan& plan) {

@@ -49,6 +49,10 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& survey,
 // result is empty unless there are several, and all are of one line.
 std::string CommandsThatDecide(const Survey& survey);
 
+// Says how to bring back members that have stopped for a rival while their ensemble has a leader.
+// Returns nothing if there are none.
+std::string AdviceOnStoppedMembers(const Survey& survey);
+
 // Returns the lines that tell the operator what the recovery does, and what may be lost.
 std::string RecoveryPlanText(const RecoveryPlan& plan);
 

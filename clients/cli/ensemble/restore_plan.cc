@@ -186,6 +186,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
                                         const std::vector<std::string>& endpoints,
                                         const std::set<int64_t>& declared_lost) {
   PANDO_RETURN_IF_ERROR(CheckNoUnfinishedSuccessor(survey));
+  PANDO_RETURN_IF_ERROR(CheckOneFounding(survey));
   RestorePlan plan;
   for (const Survey::Answer& answer : survey.answers) {
     if (answer.address.empty() || !IsMeant(survey, answer)) continue;

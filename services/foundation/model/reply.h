@@ -227,6 +227,7 @@ struct EnsembleStatus {
     std::string restore_error = {};
     bool has_unfinished_successor = false;
     ClusterId stopped_for = {};
+    std::vector<ServerId> of_other_founding = {};
     friend bool operator==(const Server&, const Server&) = default;
   };
   ClusterId cluster;

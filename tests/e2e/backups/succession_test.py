@@ -242,6 +242,38 @@ class Succession(DoctorCase):
         self.assert_served("gone on")
         self.assertEqual([aside(server) for server in self.servers], [[], [], []])
 
+    def test_no_command_chooses_between_the_volumes_of_two_foundings(self):
+        first, second, foreign = self.servers
+        for server in self.servers:
+            server.stop()
+            server.data_dir.rename(self.folder / f"earlier-{server.id}")
+        for server in self.servers:
+            server.spawn()
+        self.pando("bootstrap", "--timeout=60s")
+        self.pando("create", "/state", "founded again")
+        self.assert_served("founded again")
+        foreign.stop()
+        shutil.rmtree(foreign.data_dir)
+        (self.folder / f"earlier-{foreign.id}").rename(foreign.data_dir)
+        foreign.spawn()
+        refusal = "founded with the same --cluster-id"
+        harness.wait_until(lambda: refusal in str(foreign.http("/readyz?verbose")), "a meeting")
+        self.assertIn(refusal, self.pando("restore", "--yes", self.backup, check=False).stderr)
+        self.succeeds("set", "/state", "still served", at=[first, second])
+        first.stop()
+        harness.wait_until(
+            lambda: refusal in self.pando("recover-quorum", "--yes", "--lost=1", "--timeout=2s",
+                                          at=[second, foreign], check=False).stderr,
+            "the refusal of a recovery")
+        self.assertEqual([aside(server) for server in self.servers], [[], [], []])
+        foreign.stop()
+        shutil.rmtree(foreign.data_dir)
+        first.spawn()
+        foreign.spawn()
+        self.assert_served("still served")
+        self.pando("restore", "--yes", self.backup)
+        self.assert_served("saved")
+
 
 if __name__ == "__main__":
     harness.main()

@@ -58,6 +58,7 @@ const OMITTED_FIELDS: &Fields = &[
             "restore_error",
             "has_unfinished_successor",
             "rival_cluster_id",
+            "other_founding_ids",
         ],
     ),
 ];

@@ -139,7 +139,8 @@ model::EnsembleStatus::Server Reports::OwnState() const {
           .start = ctx_.options.start,
           .restore_error = ctx_.succession_error,
           .has_unfinished_successor = *ctx_.is_unfinished,
-          .stopped_for = ctx_.lineage->stopped_for};
+          .stopped_for = ctx_.lineage->stopped_for,
+          .of_other_founding = {ctx_.founded_again->begin(), ctx_.founded_again->end()}};
 }
 
 model::Reply Reports::Status() const {

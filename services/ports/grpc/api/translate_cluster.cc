@@ -97,6 +97,7 @@ void WriteServerState(const model::EnsembleStatus::Server& in, v1::ServerState* 
   out->set_restore_error(in.restore_error);
   out->set_has_unfinished_successor(in.has_unfinished_successor);
   out->set_rival_cluster_id(in.stopped_for.value());
+  for (const model::ServerId id : in.of_other_founding) out->add_other_founding_ids(Number(id));
 }
 
 }  // namespace

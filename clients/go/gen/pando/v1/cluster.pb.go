@@ -508,8 +508,11 @@ type ServerState struct {
 	// Id of the ensemble for which it has stopped serving. It keeps its data until an operator
 	// decides between the two. 0: it has not stopped for another ensemble.
 	RivalClusterId uint64 `protobuf:"fixed64,14,opt,name=rival_cluster_id,json=rivalClusterId,proto3" json:"rival_cluster_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Ids of the members in whose place a server of another founding with the same cluster id has
+	// last called.
+	OtherFoundingIds []int64 `protobuf:"varint,15,rep,packed,name=other_founding_ids,json=otherFoundingIds,proto3" json:"other_founding_ids,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *ServerState) Reset() {
@@ -638,6 +641,13 @@ func (x *ServerState) GetRivalClusterId() uint64 {
 		return x.RivalClusterId
 	}
 	return 0
+}
+
+func (x *ServerState) GetOtherFoundingIds() []int64 {
+	if x != nil {
+		return x.OtherFoundingIds
+	}
+	return nil
 }
 
 // What an ensemble that began with ZooKeeper's data remembers of that.
@@ -3133,7 +3143,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x06health\x18\n" +
 	" \x01(\x0e2\x16.pando.v1.MemberHealthR\x06health\x12\x1b\n" +
 	"\tlost_data\x18\v \x01(\bR\blostData\x12&\n" +
-	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\x98\x04\n" +
+	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\"\xc6\x04\n" +
 	"\vServerState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -3151,7 +3161,8 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\bstart_id\x18\v \x01(\x06R\astartId\x12#\n" +
 	"\rrestore_error\x18\f \x01(\tR\frestoreError\x128\n" +
 	"\x18has_unfinished_successor\x18\r \x01(\bR\x16hasUnfinishedSuccessor\x12(\n" +
-	"\x10rival_cluster_id\x18\x0e \x01(\x06R\x0erivalClusterId\"u\n" +
+	"\x10rival_cluster_id\x18\x0e \x01(\x06R\x0erivalClusterId\x12,\n" +
+	"\x12other_founding_ids\x18\x0f \x03(\x03R\x10otherFoundingIds\"u\n" +
 	"\rZooKeeperMove\x12\x1b\n" +
 	"\tlast_zxid\x18\x01 \x01(\x03R\blastZxid\x12\x1e\n" +
 	"\n" +
