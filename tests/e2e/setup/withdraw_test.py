@@ -1,11 +1,13 @@
 """Tests `pando withdraw`, and the other ways in which the set-up takes credentials back."""
 
+import json
 import pathlib
 import re
 import shutil
 
 import harness
 from harness import certs
+from harness.doctor import Report
 from harness.hosts import REFUSED, USAGE, HostsCase
 
 WARNING, CRITICAL = 4, 5
@@ -161,7 +163,8 @@ class Disasters(HostsCase):
         self.install()
         self.await_clean_report()
         (self.dir / "withdrawn").write_text("withdrawals {")
-        self.assertIn("withdrawal-file-unreadable", self.admin(*doctor, status=WARNING))
+        report = Report(json.loads(self.admin(*doctor, status=WARNING).splitlines()[0]))
+        self.assertEqual(report.codes(), {"withdrawal-file-unreadable": []})
 
     def test_a_withdrawn_administrator_cannot_restore_empty_servers(self):
         self.found(1)
