@@ -22,7 +22,8 @@ namespace {
 constexpr std::chrono::milliseconds kSuccessionPollInterval{100};
 // A silent server must not hold up a round for so long that the successor is abandoned.
 constexpr std::chrono::milliseconds kSuccessionPollTimeMax{3'000};
-
+// Servers that were emptied for an abandoned successor usually have their old data again after this
+// time. A server that takes longer appears in the survey as empty or silent.
 constexpr std::chrono::milliseconds kTimeToPutDataBack{2'000};
 
 ConnectionOptions OptionsFor(const Connection& connection, const Survey::Answer& server) {

@@ -5,7 +5,9 @@
 //   2. Of two ensembles of one line, at most one goes on. The other keeps its data.
 //   3. A copy whose original has gone on, and a volume of another founding, stop no ensemble.
 //
-// No clock takes part. An unfinished successor meets nobody, because it makes and takes no calls.
+// It reads no clock. But it compares counts of starts, which follow the wall clock, so it can
+// overlook an old volume whose clock is behind. An unfinished successor meets nobody, because it
+// makes and takes no calls.
 #ifndef PANDO_LIFECYCLE_RIVALRY_H_
 #define PANDO_LIFECYCLE_RIVALRY_H_
 
