@@ -17,6 +17,7 @@
 #include "cli/copy/recursive_plan.h"
 #include "cli/copy/report.h"
 #include "cli/output/acl_text.h"
+#include "cli/subtree/dump.h"
 #include "cli/subtree/namespaces.h"
 #include "cli/subtree/reads.h"
 #include "model/limits.h"
@@ -34,12 +35,6 @@ struct AclOptions {
   bool atomic = false;
   bool dry_run = false;
 };
-
-Json AclJson(const model::Acl& acl) {
-  Json entries = Json::array();
-  for (const model::AclEntry& entry : acl) entries.push_back(AclEntryText(entry));
-  return entries;
-}
 
 // --- get --------------------------------------------------------------------------------------
 
@@ -73,7 +68,7 @@ absl::Status Get(const Globals& globals, const AclOptions& options) {
   const Format format = globals.FormatOr(Format::kTable);
   const auto print = [&](const std::string& path, const model::Acl& acl) {
     if (format == Format::kJson) {
-      Print(Line({{"path", path}, {"acl", AclJson(acl)}}) + "\n");
+      Print(Line({{"path", path}, {"acl", subtree::AclStrings(acl)}}) + "\n");
     } else if (options.recursive) {
       PrintLines(absl::StrCat(path, "\t", FieldText(AclText(acl), format), "\n"), format);
     } else {
@@ -149,8 +144,8 @@ absl::Status SetDry(const Globals& globals, const AclOptions& options) {
     if (format == Format::kJson) {
       Print(Line({{"path", path},
                   {"change", may ? "changed" : "denied"},
-                  {"acl", AclJson(acl)},
-                  {"acl_now", AclJson(is)}}) +
+                  {"acl", subtree::AclStrings(acl)},
+                  {"acl_now", subtree::AclStrings(is)}}) +
             "\n");
     } else {
       table.Add({path, may ? AclText(acl) : "denied: no ADMIN", AclText(is)});

@@ -122,12 +122,16 @@ class Planner {
       // alone.
       if (source->data && (target->unreadable || target->is_ephemeral())) target = nullptr;
     }
-    if (plan_.taken_back && !plan_.taken_back->IsToBeTakenBack(visit.path, target)) {
+    const bool takes_back_acl = plan_.taken_back && source != nullptr && !source->unreadable &&
+                                target != nullptr && plan_.taken_back->IsAclToBeTakenBack(*target);
+    if (takes_back_acl) {
+      source->data = target->data;
+    } else if (plan_.taken_back && !plan_.taken_back->IsToBeTakenBack(visit.path, target)) {
       if (target != nullptr) LeaveAlone(source, std::move(*target), &visit);
       open_.push_back(std::move(visit));
       return absl::OkStatus();
     }
-    const bool skips_source = source != nullptr && source->is_ephemeral();
+    const bool skips_source = source != nullptr && source->is_ephemeral() && !takes_back_acl;
     const bool skips_target =
         source == nullptr && target->is_ephemeral() && task_.removals != nullptr;
     if (skips_source || skips_target) ++plan_.counts.ephemeral;
@@ -305,7 +309,8 @@ class Planner {
       return obstacle;
     if (target != nullptr) {
       if (target->unreadable) return "it exists in the target, and you may not read it";
-      if (target->is_ephemeral()) return "it exists in the target as an ephemeral node";
+      if (target->is_ephemeral() && !node.is_ephemeral())
+        return "it exists in the target as an ephemeral node";
       visit->permissions = PermissionsDuringUpdate(node, *target, caller_);
       if (node.acl == target->acl && NeedsTemporaryAcl(*target))
         visit->permissions |= model::kCreate;
@@ -378,7 +383,7 @@ class Planner {
     } else if (visit.is_kept) {
       step.action = "keep";
       step.reason =
-          plan_.taken_back ? "it has been written again since" : "it has been created again since";
+          plan_.taken_back ? "another client has written it" : "it has been created again since";
     }
     if (!visit.obstacle.empty()) {
       step.action = "fail";

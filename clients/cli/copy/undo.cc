@@ -28,6 +28,13 @@ void NoteTime(const subtree::Moment& moment, CopyPlan* plan) {
                                      plan->source.revision));
 }
 
+void WarnOfKeptNodes(const char* what_happened, int64_t revision, CopyPlan* plan) {
+  if (plan->counts.kept == 0) return;
+  plan->warnings.push_back(absl::StrCat(
+      "this keeps ", subtree::NodesText(plan->counts.kept), " that a client has ", what_happened,
+      "; --to ", revision, " puts the whole subtree back as it was, and deletes newer nodes"));
+}
+
 absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion& deletion,
                              CopyPlan* plan) {
   plan->options.scope = CopyScope::kMissing;
@@ -35,11 +42,7 @@ absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion
                                                   deletion, SourceReadOptions(plan->options),
                                                   &plan->source));
   PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
-  if (plan->counts.kept == 0) return absl::OkStatus();
-  plan->warnings.push_back(
-      absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
-                   " that a client has created again with other contents; --to ", deletion.after,
-                   " puts the whole subtree back as it was"));
+  WarnOfKeptNodes("created again with other contents", deletion.after, plan);
   return absl::OkStatus();
 }
 
@@ -143,11 +146,7 @@ absl::Status PlanToTakeBackWrites(Connection* connection, const subtree::ChangeS
   }
   plan->taken_back = std::move(changes);
   PANDO_RETURN_IF_ERROR(PlanToReset(connection, {.revision = selector.first - 1}, plan));
-  if (plan->counts.kept == 0) return absl::OkStatus();
-  plan->warnings.push_back(absl::StrCat("this keeps ", subtree::NodesText(plan->counts.kept),
-                                        " that a client has written again; --to ",
-                                        selector.first - 1,
-                                        " puts the whole subtree back as it was"));
+  WarnOfKeptNodes("written or created", selector.first - 1, plan);
   return absl::OkStatus();
 }
 

@@ -21,7 +21,9 @@ v1::ListChangesRequest ChangeSelector::Request(const std::string& top) const {
 }
 
 bool ChangeSelector::Selects(const v1::HistoryEntry& entry) const {
-  if (entry.event().stat().ephemeral_owner() != 0) return false;
+  const v1::WatchEvent& event = entry.event();
+  if (event.stat().ephemeral_owner() != 0 && event.kind() != v1::EVENT_KIND_ACL_CHANGED)
+    return false;
   const v1::Author& author = entry.author();
   if (session != 0) return author.session_id() == session;
   return author.session_id() == 0 ? !IsExpiry(entry) : IsCommand(author);
@@ -58,6 +60,13 @@ bool CommandChanges::HasDeleted(const std::string& path) const {
   return found != last_changes.end() && found->second.deletes;
 }
 
+bool CommandChanges::IsAclToBeTakenBack(const Node& present) const {
+  const auto found = last_changes.find(present.path);
+  return found != last_changes.end() && found->second.is_only_of_acl && !present.unreadable &&
+         present.create_revision <= found->second.revision &&
+         present.acl_version <= found->second.acl_version;
+}
+
 bool CommandChanges::IsToBeTakenBack(const std::string& path, const Node* present) const {
   if (HasDeleted(path))
     return present == nullptr || (present->is_blank() && present->next_sequence > 0);
@@ -79,32 +88,37 @@ bool CommandChanges::IsToBeTakenBack(const std::string& path, const Node* presen
 absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const std::string& top,
                                                   const ChangeSelector& selector) {
   CommandChanges changes;
-  std::set<std::string> overwritten;  // by other clients
-  std::set<std::string> created;      // by other clients
+  std::set<std::pair<std::string, v1::EventKind>> of_others;
   // The history hides the author of a change whose node this client may not read. Such a change is
   // attributed to the command, unless it is later than the command's last known write.
   std::vector<std::pair<std::string, CommandChanges::Change>> hidden;
   const auto take = [&](const v1::HistoryEntry& entry) {
     const v1::WatchEvent& event = entry.event();
     if (entry.has_author() && !selector.Selects(entry)) {
-      if (event.kind() == v1::EVENT_KIND_DATA_CHANGED || event.kind() == v1::EVENT_KIND_ACL_CHANGED)
-        overwritten.insert(event.path());
-      if (event.kind() == v1::EVENT_KIND_CREATED) created.insert(event.path());
+      of_others.emplace(event.path(), event.kind());
       return true;
     }
-    if (entry.has_author() && overwritten.contains(event.path())) changes.contested = event.path();
-    const CommandChanges::Change change{.revision = event.revision(),
-                                        .acl_version = event.stat().acl_version(),
-                                        .deletes = event.kind() == v1::EVENT_KIND_DELETED,
-                                        .is_unreadable = !entry.has_author()};
+    const auto follows = [&](v1::EventKind kind) {
+      return of_others.contains({event.path(), kind});
+    };
+    CommandChanges::Change change{.revision = event.revision(),
+                                  .acl_version = event.stat().acl_version(),
+                                  .deletes = event.kind() == v1::EVENT_KIND_DELETED,
+                                  .is_unreadable = !entry.has_author()};
     if (change.is_unreadable) {
       hidden.emplace_back(RelativePath(top, event.path()), change);
       return true;
     }
-    CommandChanges::Change& last = changes.last_changes[RelativePath(top, event.path())] = change;
+    const auto [last, is_first] = changes.last_changes.try_emplace(RelativePath(top, event.path()));
+    change.is_only_of_acl =
+        event.kind() == v1::EVENT_KIND_ACL_CHANGED && (is_first || last->second.is_only_of_acl);
+    if (follows(v1::EVENT_KIND_ACL_CHANGED) ||
+        (!change.is_only_of_acl && follows(v1::EVENT_KIND_DATA_CHANGED)))
+      changes.contested = event.path();
+    last->second = change;
     // Going back would delete a node that another client created while the command ran. With this
     // revision, the node counts as written again, and is kept.
-    if (!change.deletes && created.contains(event.path())) last.revision = 0;
+    if (!change.deletes && follows(v1::EVENT_KIND_CREATED)) last->second.revision = 0;
     if (changes.first_revision == 0) changes.first_revision = change.revision;
     if (std::exchange(changes.last_revision, change.revision) != change.revision)
       changes.authors.insert(AuthorKey(entry.author()));

@@ -40,10 +40,14 @@ struct CommandChanges {
     int64_t revision = 0;     // afterwards, the node's modify_revision was at most this
     int64_t acl_version = 0;  // the node's ACL version afterwards
     bool deletes = false;
-    bool is_unreadable = false;  // this client could not read the node afterwards
+    bool is_unreadable = false;   // this client could not read the node afterwards
+    bool is_only_of_acl = false;  // the command has changed nothing else of the node
   };
 
   bool HasDeleted(const std::string& path) const;
+  // Returns true if the command has changed only the ACL of `present`, and nobody has changed that
+  // since. The ACL then goes back alone, whoever has written the node's data.
+  bool IsAclToBeTakenBack(const Node& present) const;
   // Returns true if the node at `path` should go back to its state before the command. That is the
   // case if the node is still as the command left it, if a client has only re-created it as a blank
   // parent, or if it is missing and the command has deleted a node below it. `present` is null if

@@ -140,6 +140,21 @@ class Sessions(UndoCase):
             self.out("rm", later)
             self.assertEqual(self.contents(), before)
 
+    def test_a_change_of_acls_is_taken_back_also_where_clients_have_written_since(self):
+        self.create("/written", "/protected", "/replaced")
+        self.session()[0].create(f"{self.top}/held", flags=zk.EPHEMERAL)
+        self.run_all("acl set -R @ ip:127.0.0.1:cdrwa")
+        said = self.pandod.pando("acl", "set", "-R", self.top, "world:anyone:cdrwa").stderr
+        self.run_all("set @/written later", "acl set @/protected world:anyone:ra", "rm @/replaced",
+                     "create @/replaced")
+        self.take_back(said)
+        acls = {name: self.out("acl", "get", self.top + name).strip()
+                for name in ("", "/written", "/held", "/protected", "/replaced")}
+        self.assertEqual(acls, {"": "ip:127.0.0.1:cdrwa", "/written": "ip:127.0.0.1:cdrwa",
+                                "/held": "ip:127.0.0.1:cdrwa", "/protected": "world:anyone:ra",
+                                "/replaced": "world:anyone:cdrwa"})
+        self.assertEqual(self.out("get", f"{self.top}/written"), "later")
+
     def test_an_import_overwrites_what_a_copy_would_not(self):
         folder = self.folder / "files"
         folder.mkdir()
