@@ -13,10 +13,14 @@ namespace pando::cli {
 
 int RunCommandLine(int argc, char** argv) {
   CommandLine line;
+  const auto warn_of_variables = [&] {
+    for (const std::string& warning : MisspeltVariables(line.app, environ)) Note(warning);
+  };
   try {
     line.app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) {
+      warn_of_variables();
       line.app.exit(error);  // --help and --version
       return FlushOutput() ? kExitOk : kExitRefused;
     }
@@ -24,7 +28,7 @@ int RunCommandLine(int argc, char** argv) {
     Note(WhatIsWrong(line.app, error));
     return kExitUsage;
   }
-  for (const std::string& warning : MisspeltVariables(line.app, environ)) Note(warning);
+  warn_of_variables();
   const absl::Status status = line.Execute();
   // The output of a failed command must precede its error message.
   const bool printed = FlushOutput();

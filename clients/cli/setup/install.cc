@@ -41,6 +41,9 @@ namespace {
 constexpr char kServiceUser[] = "pando";
 // With this file, a moved server reads /etc/pando too.
 constexpr char kMovedDropIn[] = "adopted.conf";
+// This file exists from before a new configuration is installed until the server has restarted, so
+// that a command that was killed in between can be repeated.
+constexpr char kRestartIsDue[] = "/run/pando-restart-is-due";
 constexpr char kHowToTakeSetting[] = "--replace takes the folder's, so make sure it is no old copy";
 constexpr char kHowToTakeKeys[] =
     "the folder has never had these keys, and may be an old copy; to take its keys all the same, "
@@ -308,8 +311,8 @@ absl::StatusOr<Installation> InspectMachine(const InstallOptions& options,
 }
 
 bool NeedsRestart(const Installation& facts) {
-  return facts.has_server &&
-         (!facts.changes.empty() || ParseSettings(facts.wanted) != ParseSettings(facts.installed));
+  return facts.has_server && (!facts.changes.empty() || IsPresent(kRestartIsDue) ||
+                              ParseSettings(facts.wanted) != ParseSettings(facts.installed));
 }
 
 // A first installation goes on without its remote, which may be lost together with the old hosts.
@@ -395,6 +398,7 @@ absl::Status PrepareBackups(const Installation& facts, uid_t user, gid_t group) 
 // If the server does not serve with the new settings, it gets its old ones back.
 absl::Status RestartWithChanges(const InstallOptions& options, const Installation& facts,
                                 gid_t group) {
+  PANDO_RETURN_IF_ERROR(WriteRegularFile(kRestartIsDue, ""));
   PANDO_RETURN_IF_ERROR(InstallText(kServerConfigFile, facts.wanted, group));
   if (facts.unit == kMovedUnit) {
     PANDO_RETURN_IF_ERROR(WriteDropIn(kMovedUnit, kMovedDropIn,
@@ -404,13 +408,14 @@ absl::Status RestartWithChanges(const InstallOptions& options, const Installatio
     PANDO_RETURN_IF_ERROR(Systemctl("daemon-reload"));
   }
   absl::Status status = StartUnit("restart", facts.unit);
+  ::unlink(kRestartIsDue);
   if (status.ok() && facts.runs)
     status = AwaitChangedServer(options.folder, facts.changed, options.timeout);
   if (status.ok())
     return facts.changes.empty() ? status : InstallText(kChangesFile, facts.changes, group);
   PANDO_RETURN_IF_ERROR(InstallText(kServerConfigFile, facts.installed, group));
   PANDO_RETURN_IF_ERROR(StartUnit("restart", facts.unit));
-  return base::Annotate(status, "the server runs with its old settings again");
+  return base::Annotate(status, "the server runs with its old pandod.conf again");
 }
 
 // Shows no value, because some are secret.

@@ -76,14 +76,16 @@ absl::Status CheckBackupConfig(const std::string& backups) {
 absl::Status TryBackups(const std::string& backups, const std::string& rclone_config,
                         const std::string& prefix) {
   Settings variables = ParseSettings(backups);
-  const std::string to = variables.emplace("PANDO_BACKUP_TO", kDefaultBackupDir).first->second;
+  const std::string to =
+      variables.contains("PANDO_BACKUP_TO") ? variables["PANDO_BACKUP_TO"] : kDefaultBackupDir;
   if (!IsRemote(to)) PANDO_RETURN_IF_ERROR(CheckFolderOfService("PANDO_BACKUP_TO", to));
   variables.emplace("RCLONE_CONFIG", "");
   std::vector<std::string> environment;
   for (const auto& [name, value] : variables) environment.push_back(absl::StrCat(name, "=", value));
-  // A command checks its variables before it prints its help.
-  const std::string trial = absl::StrCat("/proc/", ::getpid(), "/exe backup --help >/dev/null",
-                                         IsRemote(to) ? " && " + prefix + kRemoteTrial : "");
+  // Before a command prints its help, it reports each variable that is invalid or misspelt.
+  const std::string trial =
+      absl::StrCat("! /proc/", ::getpid(), "/exe backup --help 2>&1 >/dev/null | grep . >&2",
+                   IsRemote(to) ? " && " + prefix + kRemoteTrial : "");
   const absl::StatusOr<int> end = RunShell(trial, rclone_config, environment);
   if (!end.ok() || *end == 0) return end.status();
   return absl::FailedPreconditionError(

@@ -3,6 +3,7 @@
 import os
 import re
 import shutil
+import subprocess
 
 import harness
 from harness.hosts import REFUSED, USAGE, HostsCase
@@ -268,6 +269,7 @@ class Settings(HostsCase):
                 ("PANDO_BACKUP_TO=~/backups", "absolute path", USAGE),
                 ("PANDO_BACKUP_TO=/var/lib/a\nPANDO_BACKUP_TO=/run/b", "/run/b", USAGE),
                 ("PANDO_BACKUP_KEEP 30", "NAME=VALUE", USAGE),
+                ("PANDO_BACKUP_T0=/var/lib/a", "did you mean PANDO_BACKUP_TO", REFUSED),
                 ("PANDO_BACKUP_KEEP=thirty", "whole number", REFUSED)):
             with self.subTest(lines):
                 source.write_text(f"{intact}{lines}\n")
@@ -280,6 +282,23 @@ class Settings(HostsCase):
         edit(host.root / "etc/pando/backup.env", "PANDO_BACKUP_KEEP", 99)
         edit(self.source(host), "max-value-bytes", "1KiB#small")
         self.assertIn("backup.env.replaced", self.run_install(host, "--replace", status=REFUSED))
+
+    def test_a_command_that_is_killed_before_the_restart_makes_it_when_it_is_repeated(self):
+        self.found(1)
+        (host,) = self.hosts
+        edit(self.source(host), "max-value-bytes", "1KiB")
+        request = host.root / "run/restart"
+        words = host.inside(harness.PANDO, "install", self.source(host).parent, "--replace")
+        with subprocess.Popen(words, env=harness.clean_environment()) as command:
+            harness.wait_until(request.exists, "the request for a restart")
+            command.kill()
+        request.unlink()
+        self.assertTrue(self.takes_large_value(host))
+        self.run_install(host, "--replace")
+        self.assertFalse(self.takes_large_value(host))
+        process = host.process
+        self.run_install(host, "--replace")
+        self.assertIs(host.process, process)
 
     def test_a_replaced_key_stays_and_a_new_one_is_tried(self):
         if not shutil.which("rclone"):
