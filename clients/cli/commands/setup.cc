@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/strip.h"
 #include "base/status.h"
@@ -144,12 +145,15 @@ CLI::Option* AddRepeatedList(CLI::App* command, const char* name, const char* ty
       ->type_name(type);
 }
 
-// In `pando init a b --name x y` and `pando init a b --set FLAG=x, y`, the word y may be meant as
-// part of the list, but would become a server.
+// In `pando init a b --name x y`, `pando init --name x y a,b` and `pando init a b --set FLAG=x, y`,
+// the word y may be meant as part of the list, but would become a server.
 std::string CheckHostsStandTogether(const CLI::App& init) {
   const bool has_open_list = std::ranges::any_of(init.get_option("--set")->results(),
                                                  [](auto& one) { return one.ends_with(','); });
-  bool has_host = false;
+  // A first word without a comma stands apart from the hosts if the second word is a list.
+  const std::vector<std::string>& words = init.get_option("HOST")->results();
+  bool has_host = words.size() > 1 && !absl::StrContains(words[0], ",") &&
+                  words[1].find(',', 1) != words[1].npos;
   std::string previous;
   for (const CLI::Option* const option : init.parse_order()) {
     const bool is_host = option->get_name() == "HOST";

@@ -225,6 +225,10 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   if (!options.secret_namespace.empty()) application.secret_namespace = options.secret_namespace;
   PANDO_RETURN_IF_ERROR(CheckNotNested(*site, application.paths));
   if (!is_open) PANDO_RETURN_IF_ERROR(ConfirmShuttingOut(site, application.paths, consent));
+  for (const auto& [other, its] : folder.record.applications) {
+    if (other != name && application.has_root && its.paths.contains("/" + name))
+      Note(absl::Substitute("$0 shares its root /$0 with the application $1", name, other));
+  }
 
   if (was_revoked) PANDO_RETURN_IF_ERROR(WithdrawRevoked(site, name, is_only_in_folder, consent));
   PANDO_RETURN_IF_ERROR(ChoosePassword(&folder, options, has_lost_password));
@@ -284,10 +288,11 @@ std::string WhereFilesAre(const EnsembleFolder& folder, const std::string& name)
                     ".properties.\n");
   }
   if (application.digest.empty()) return text;
-  return absl::StrCat(text, "Without TLS they connect to ",
-                      ConnectString(folder, name, delivery.zookeeper_plaintext),
-                      ", and authenticate with the scheme digest and the text in ", password,
-                      ".\n");
+  const std::string plaintext = ConnectString(folder, name, delivery.zookeeper_plaintext);
+  return absl::StrCat(
+      text, "Without TLS they connect to ",
+      plaintext.empty() ? "listen-zookeeper, which this folder has not set" : plaintext,
+      ", and authenticate with the scheme digest and the text in ", password, ".\n");
 }
 
 }  // namespace pando::cli::setup

@@ -183,7 +183,8 @@ absl::Status ConfirmShuttingOut(Site* site, const std::set<std::string>& paths,
 absl::Status OpenNamespaceTo(Site* site, const std::string& path, const std::string& name) {
   using Namespaces = v1::NamespaceService::Stub;
   Connection& connection = site->running->connection;
-  if (!site->running->namespaces.contains(path)) {
+  const auto space = site->running->namespaces.find(path);
+  if (space == site->running->namespaces.end()) {
     v1::CreateNamespaceRequest create;
     create.set_path(path);
     create.set_members_own_top_node(name.empty() ||
@@ -196,10 +197,12 @@ absl::Status OpenNamespaceTo(Site* site, const std::string& path, const std::str
     if (!status.ok() && connection.refusal().reason != "NODE_EXISTS") return status;
   }
   if (name.empty()) return absl::OkStatus();
+  const v1::Namespace before =
+      space == site->running->namespaces.end() ? v1::Namespace() : space->second;
   // A member keeps its role. A new password gets that of the certificate, which is listed first.
   v1::NamespaceRole role = v1::NAMESPACE_ROLE_WRITE;
   for (v1::NamespaceMember member : MembersOfApplications(site->folder, name, path)) {
-    for (const v1::NamespaceMember& present : site->running->namespaces[path].members()) {
+    for (const v1::NamespaceMember& present : before.members()) {
       if (present.identity().id() == member.identity().id()) role = present.role();
     }
     member.set_role(role);

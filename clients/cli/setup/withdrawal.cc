@@ -69,8 +69,14 @@ absl::Status WithdrawCredentials(Site* site, const std::string& name,
 absl::Status WithdrawApplication(Site* site, const std::string& name) {
   PANDO_RETURN_IF_ERROR(
       WithdrawCredentials(site, name, CertificatesSoFar(*site, CommonNameOfApp(name))));
-  if (!site->folder.record.applications.at(name).digest.empty())
+  const std::string password = absl::StrCat("apps/", name, ".password");
+  if (!site->folder.record.applications.at(name).digest.empty()) {
     PANDO_RETURN_IF_ERROR(ReplacePassword(site, name));
+  } else if (IsPresent(In(site->folder.dir, password))) {
+    site->folder.Remove(password);
+    Note(absl::StrCat("the password is withdrawn, and `pando add-app ", name,
+                      " --password` makes a new one"));
+  }
   PANDO_RETURN_IF_ERROR(IssueApplication(&site->folder, name));
   return FinishWithdrawal(site, absl::StrCat("The earlier credentials of ", name,
                                              " are withdrawn, so give it these new ones.\n",

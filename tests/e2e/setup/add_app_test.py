@@ -93,6 +93,19 @@ class Applications(HostsCase):
         self.pando("add-app", "shop-2", "--path=/shared")
         self.using("apps/shop-2", "create", "/shared")
 
+    def test_it_says_so_if_another_application_has_the_nodes_of_a_root(self):
+        self.pando("add-app", "storm", "--path=/jobs")
+        self.assertIn("shares its root /jobs with the application storm",
+                      self.pando("add-app", "jobs"))
+        self.assertNotIn("shares", self.pando("add-app", "shop"))
+
+    def test_it_says_so_if_the_folder_has_no_port_for_a_password(self):
+        self.pando("add-app", "jobs", "--password")
+        self.install()
+        source = self.dir / "hosts" / self.hosts[0].name / "pandod.conf"
+        source.write_text(re.sub("(?m)^(listen-zookeeper =).*", r'\1 "none"', source.read_text()))
+        self.assertIn("connect to listen-zookeeper", self.pando("add-app", "jobs"))
+
     def test_an_application_keeps_its_role_also_with_a_new_password(self):
         self.pando("add-app", "report", "--path=/shop")
         self.using("apps/report", "create", "/shop")

@@ -69,7 +69,8 @@ class AfterRestore(HostsCase):
         self.pando("add-app", "job", "--password")
         leaked = self.password()
         self.restore()
-        self.pando("withdraw", "job")
+        self.assertIn("`pando add-app job --password`", self.pando("withdraw", "job"))
+        self.assertFalse((self.dir / "apps/job.password").exists())
         self.assertIn("new password", self.pando("add-app", "job", "--password"))
         self.assertEqual((self.works(leaked), self.works(self.password())), (False, True))
 

@@ -265,6 +265,7 @@ class Folders(Case):
                              (["a", "--set=jute.maxbuffer=4194304"], "write max-value-bytes"),
                              (["a", "--set=maxClientCnxns=60"], "config from-zookeeper"),
                              (["a", "b", "--name", "x", "y"], "--name X,Y"),
+                             (["--name", "x", "y", "a,b,c"], "--name X,Y"),
                              (["a", "--set", "zookeeper-words=srvr,", "ruok"], "without blanks"),
                              (["a", "--set=id=2"], "chooses itself"),
                              (["--kubernetes=Big"], "'Big'"), (["--kubernetes=a/"], "''"),
