@@ -81,11 +81,9 @@ absl::Status Create(const Globals& globals, const CreateOptions& options) {
   if (options.ephemeral) return CreateAndHold(globals, *request);
 
   Connection connection = globals.Connect();
-  v1::CreateResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Create, *request, &response));
-  PrintCreated(response, globals.FormatOr(Format::kTable));
-  return absl::OkStatus();
+  const auto created = connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Create, *request);
+  if (created.ok()) PrintCreated(*created, globals.FormatOr(Format::kTable));
+  return created.status();
 }
 
 }  // namespace

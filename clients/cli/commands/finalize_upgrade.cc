@@ -6,12 +6,12 @@ namespace {
 
 absl::Status FinalizeUpgrade(const Globals& globals) {
   Connection connection = globals.Connect();
-  v1::FinalizeUpgradeResponse response;
-  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRepeatableWrite,
-                                        &v1::ClusterService::Stub::FinalizeUpgrade,
-                                        v1::FinalizeUpgradeRequest(), &response));
+  const auto response =
+      connection.Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::FinalizeUpgrade,
+                      v1::FinalizeUpgradeRequest());
+  if (!response.ok()) return response.status();
   Print(globals.format == Format::kJson
-            ? Line({{"revision", response.header().revision()}}) + "\n"
+            ? Line({{"revision", response->header().revision()}}) + "\n"
             : "the upgrade is final: the ensemble has all features of its servers' release\n");
   return absl::OkStatus();
 }

@@ -11,11 +11,10 @@ absl::Status Transfer(const Globals& globals, int64_t id) {
   Connection connection = globals.Connect();
   v1::TransferLeadershipRequest request;
   request.set_id(id);
-  v1::TransferLeadershipResponse response;
-  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRepeatableWrite,
-                                        &v1::ClusterService::Stub::TransferLeadership, request,
-                                        &response));
-  const int64_t leader = response.leader_id();
+  const auto response = connection.Call(CallKind::kRepeatableWrite,
+                                        &v1::ClusterService::Stub::TransferLeadership, request);
+  if (!response.ok()) return response.status();
+  const int64_t leader = response->leader_id();
   PrintResult(globals.FormatOr(Format::kTable), {{"leader_id", leader}},
               absl::StrCat("server ", leader, " leads\n"), absl::StrCat(leader, "\n"));
   return absl::OkStatus();

@@ -125,11 +125,9 @@ absl::Status ShowLeader(const Globals& globals, const QueueOptions& options) {
   Connection connection = globals.Connect();
   v1::LeaderRequest request;
   request.set_name(options.name);
-  v1::LeaderResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRead, &v1::ElectionService::Stub::Leader, request, &response));
-  PrintLeader(response, globals.FormatOr(Format::kTable));
-  return absl::OkStatus();
+  const auto response = connection.Read(&v1::ElectionService::Stub::Leader, request);
+  if (response.ok()) PrintLeader(*response, globals.FormatOr(Format::kTable));
+  return response.status();
 }
 
 absl::Status ObserveLeader(const Globals& globals, const QueueOptions& options) {

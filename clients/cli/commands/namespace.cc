@@ -74,17 +74,14 @@ std::string MemberText(const v1::NamespaceMember& member) {
   return absl::StrCat(member.identity().scheme(), ":", member.identity().id());
 }
 
-template <class Request, class Response>
+template <class Method, class Request>
 absl::Status ChangeNamespace(const Globals& globals, Connection* connection, CallKind kind,
-                             grpc::Status (NamespaceStub::*method)(grpc::ClientContext*,
-                                                                   const Request&, Response*),
-                             const Request& request) {
-  Response response;
-  PANDO_RETURN_IF_ERROR(connection->Call(kind, method, request, &response));
-  if (globals.FormatOr(Format::kTable) == Format::kJson) {
-    Print(Line({{"path", request.path()}, {"revision", response.header().revision()}}) + "\n");
+                             Method method, const Request& request) {
+  const auto response = connection->Call(kind, method, request);
+  if (response.ok() && globals.format == Format::kJson) {
+    Print(Line({{"path", request.path()}, {"revision", response->header().revision()}}) + "\n");
   }
-  return absl::OkStatus();
+  return response.status();
 }
 
 // --- Changes ----------------------------------------------------------------------------------

@@ -17,14 +17,13 @@ absl::StatusOr<std::vector<std::string>> CompletePath(Connection* connection,
   request.set_path(slash == 0 ? "/" : typed.substr(0, slash));
   request.set_prefix(typed.substr(slash + 1));
   request.set_page_size(kCompletionsMax);
-  v1::ListResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::List, request, &response));
-  for (const v1::ListEntry& entry : response.entries()) {
+  const auto response = connection->Read(&v1::TreeService::Stub::List, request);
+  if (!response.ok()) return response.status();
+  for (const v1::ListEntry& entry : response->entries()) {
     std::string path = typed.substr(0, slash + 1) + entry.name();
     if (base::Printable(path) == path) paths.push_back(std::move(path));
   }
-  if (!response.next_page_token().empty()) {
+  if (!response->next_page_token().empty()) {
     paths.push_back(typed);
   } else if (paths.size() == 1 && paths.front() == typed) {
     absl::StatusOr<std::vector<std::string>> children = CompletePath(connection, typed + "/");

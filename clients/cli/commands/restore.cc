@@ -92,13 +92,12 @@ absl::Status UploadBackup(Connection* connection, const BackupSource& backup, ui
   v1::UploadBackupRequest request;
   request.set_upload_id(upload);
   const auto send = [&] {
-    v1::UploadBackupResponse response;
-    absl::Status sent = connection->Call(
-        CallKind::kRepeatableWrite, &v1::ClusterService::Stub::UploadBackup, request, &response);
+    const auto sent = connection->Call(CallKind::kRepeatableWrite,
+                                       &v1::ClusterService::Stub::UploadBackup, request);
     progress.Step(request.chunk().size());
     request.set_offset(request.offset() + static_cast<int64_t>(request.chunk().size()));
     request.clear_chunk();
-    return sent;
+    return sent.status();
   };
   PANDO_RETURN_IF_ERROR(backup.Read([&](std::string_view part) {
     request.mutable_chunk()->append(part);

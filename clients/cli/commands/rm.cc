@@ -46,11 +46,10 @@ absl::Status DeleteOnePath(const Globals& globals, Connection* connection, const
     return absl::OkStatus();
   };
   if (!options.recursive) {
-    v1::DeleteResponse response;
-    const absl::Status deleted =
-        connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Delete, request, &response);
-    if (deleted.ok()) PrintRemoved(path, response.removed_count(), options, format);
-    return unless_missing(deleted);
+    const auto deleted =
+        connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Delete, request);
+    if (deleted.ok()) PrintRemoved(path, deleted->removed_count(), options, format);
+    return unless_missing(deleted.status());
   }
   CopyPlan plan;
   const absl::Status planned = PlanRecursiveChange(

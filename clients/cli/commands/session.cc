@@ -173,15 +173,12 @@ absl::Status SessionKill(const Globals& globals, int64_t id) {
   Connection connection = globals.Connect();
   v1::KillSessionRequest request;
   request.set_session_id(id);
-  v1::KillSessionResponse response;
-  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kWrite, &v1::InspectionService::Stub::KillSession,
-                                        request, &response));
-  const int64_t revision = response.header().revision();
-  const Format format = globals.FormatOr(Format::kTable);
-  if (format == Format::kJson) Print(Line({{"session_id", id}, {"revision", revision}}) + "\n");
-  if (format == Format::kTable) {
-    Print(absl::StrCat("ended session ", id, " at revision ", revision, "\n"));
-  }
+  const auto killed =
+      connection.Call(CallKind::kWrite, &v1::InspectionService::Stub::KillSession, request);
+  if (!killed.ok()) return killed.status();
+  const int64_t revision = killed->header().revision();
+  PrintResult(globals.FormatOr(Format::kTable), {{"session_id", id}, {"revision", revision}},
+              absl::StrCat("ended session ", id, " at revision ", revision, "\n"));
   return absl::OkStatus();
 }
 

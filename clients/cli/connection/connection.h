@@ -36,6 +36,7 @@
 #include <set>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "absl/status/status.h"
@@ -111,11 +112,14 @@ class Connection {
   // exit_code.h.
   absl::Status Call(CallKind kind, const Body& body);
 
-  // A unary call of one method, such as &v1::TreeService::Stub::Get.
+  // A unary method, such as &v1::TreeService::Stub::Get.
   template <class Stub, class Request, class Response>
-  absl::Status Call(CallKind kind,
-                    grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&, Response*),
-                    Request request, Response* response) {
+  using Method = grpc::Status (Stub::*)(grpc::ClientContext*, const Request&, Response*);
+
+  // A unary call of one method.
+  template <class Stub, class Request, class Response>
+  absl::Status Call(CallKind kind, Method<Stub, Request, Response> method, Request request,
+                    Response* response) {
     const Body body = [&](const Server& server, grpc::ClientContext* context) {
       if (kind == CallKind::kRead) {
         PrepareRead(request.mutable_header());
@@ -132,14 +136,27 @@ class Connection {
                : Call(kind, body);
   }
 
+  // Makes the same call, and returns its response.
+  template <class Stub, class Request, class Response>
+  absl::StatusOr<Response> Call(CallKind kind, Method<Stub, Request, Response> method,
+                                Request request) {
+    Response response;
+    PANDO_RETURN_IF_ERROR(Call(kind, method, std::move(request), &response));
+    return response;
+  }
+
+  template <class Stub, class Request, class Response>
+  absl::StatusOr<Response> Read(Method<Stub, Request, Response> method, Request request = {}) {
+    return Call(CallKind::kRead, method, std::move(request));
+  }
+
   // Sends a transaction that cannot change anything, and so needs no session.
   absl::Status Rehearse(v1::TransactRequest request);
 
   // Makes a read for each page of a list, until `take` returns an error or the list ends.
   template <class Stub, class Request, class Response, class Take>
-  absl::Status ForEachPage(grpc::Status (Stub::*method)(grpc::ClientContext*, const Request&,
-                                                        Response*),
-                           Request request, const Take& take) {
+  absl::Status ForEachPage(Method<Stub, Request, Response> method, Request request,
+                           const Take& take) {
     do {
       Response page;
       PANDO_RETURN_IF_ERROR(Call(CallKind::kRead, method, request, &page));

@@ -37,9 +37,8 @@ absl::Status CreateIfMissing(Connection* connection, const std::string& path) {
   create.set_path(path);
   create.set_create_parents(true);
   create.set_if_not_exists(true);
-  v1::CreateResponse response;
-  return connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Create, create,
-                          &response);
+  return connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Create, create)
+      .status();
 }
 
 }  // namespace pando::cli

@@ -17,11 +17,7 @@ constexpr char kProxyMark[] = "proxy";
 
 // Returns true for version 0.1.0, which knows neither roots nor kProxyMark.
 bool IsFirstRelease(Connection* connection) {
-  v1::GetRootResponse response;
-  return !connection
-              ->Call(CallKind::kRead, &v1::NamespaceService::Stub::GetRoot, v1::GetRootRequest(),
-                     &response)
-              .ok() &&
+  return !connection->Read(&v1::NamespaceService::Stub::GetRoot).ok() &&
          connection->refusal().code == grpc::StatusCode::UNIMPLEMENTED;
 }
 

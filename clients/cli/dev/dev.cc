@@ -199,11 +199,10 @@ class Dev {
                              .tls = DevClientTls(options_)});
       v1::PromoteMemberRequest request;
       request.set_id(id);
-      v1::PromoteMemberResponse response;
-      PANDO_RETURN_IF_ERROR(base::Annotate(
-          connection.Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::PromoteMember,
-                          request, &response),
-          absl::StrCat("server ", id, " cannot be made a voter")));
+      const auto promoted = connection.Call(CallKind::kRepeatableWrite,
+                                            &v1::ClusterService::Stub::PromoteMember, request);
+      PANDO_RETURN_IF_ERROR(base::Annotate(promoted.status(),
+                                           absl::StrCat("server ", id, " cannot be made a voter")));
     }
     return absl::OkStatus();
   }

@@ -78,10 +78,7 @@ bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
 }
 
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection) {
-  v1::ListMembersResponse list;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers,
-                                         v1::ListMembersRequest(), &list));
-  return list;
+  return connection->Read(&v1::ClusterService::Stub::ListMembers);
 }
 
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection) {

@@ -31,8 +31,7 @@ std::optional<int64_t> ParseIdInBase(std::string_view text, int base) {
 // out of reach.
 template <class Request, class Response>
 absl::StatusOr<std::map<int64_t, Response>> AskEveryMember(
-    Connection* connection,
-    grpc::Status (InspectionStub::*method)(grpc::ClientContext*, const Request&, Response*),
+    Connection* connection, Connection::Method<InspectionStub, Request, Response> method,
     const Request& request) {
   Response first;
   PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, method, request, &first));
@@ -44,13 +43,12 @@ absl::StatusOr<std::map<int64_t, Response>> AskEveryMember(
     ConnectionOptions options = connection->OptionsForMember(
         member.addresses().client(), std::min(connection->options().timeout, kOtherMemberTimeout));
     options.warn_of_stale_reads = false;
-    Response response;
-    const absl::Status asked =
-        Connection(std::move(options)).Call(CallKind::kRead, method, request, &response);
-    if (asked.ok()) {
-      answers[response.header().server_id()] = response;
+    const auto answer = Connection(std::move(options)).Read(method, request);
+    if (answer.ok()) {
+      answers[answer->header().server_id()] = *answer;
     } else {
-      Note(absl::StrCat("the watches on server ", member.id(), " are left out: ", asked.message()));
+      Note(absl::StrCat("the watches on server ", member.id(),
+                        " are left out: ", answer.status().message()));
     }
   }
   return answers;
@@ -122,10 +120,7 @@ absl::StatusOr<std::map<int64_t, v1::SessionDetails>> FetchSessionDetails(Connec
 absl::StatusOr<v1::GetSessionResponse> FetchSession(Connection* connection, int64_t id) {
   v1::GetSessionRequest request;
   request.set_session_id(id);
-  v1::GetSessionResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &InspectionStub::GetSession, request, &response));
-  return response;
+  return connection->Read(&InspectionStub::GetSession, request);
 }
 
 absl::StatusOr<std::map<int64_t, v1::ListWatchesResponse>> FetchWatches(

@@ -49,24 +49,16 @@ ServerStatuses PollServers(const Connection& connection,
 
 absl::Status SendToServer(const ConnectionOptions& options, const ServerCall::Request& request) {
   using Stub = v1::ClusterService::Stub;
-  const auto send = [&](auto method, const auto& typed, auto response) {
-    return Connection(options).Call(CallKind::kWrite, method, typed, &response);
+  const auto method_of = base::Overloaded{
+      [](const v1::RestoreRequest&) { return &Stub::Restore; },
+      [](const v1::RecoverQuorumRequest&) { return &Stub::RecoverQuorum; },
+      [](const v1::FollowSuccessorRequest&) { return &Stub::FollowSuccessor; },
+      [](const v1::FinishSuccessorRequest&) { return &Stub::FinishSuccessor; },
   };
-  return std::visit(base::Overloaded{
-                        [&](const v1::RestoreRequest& typed) {
-                          return send(&Stub::Restore, typed, v1::RestoreResponse());
-                        },
-                        [&](const v1::RecoverQuorumRequest& typed) {
-                          return send(&Stub::RecoverQuorum, typed, v1::RecoverQuorumResponse());
-                        },
-                        [&](const v1::FollowSuccessorRequest& typed) {
-                          return send(&Stub::FollowSuccessor, typed, v1::FollowSuccessorResponse());
-                        },
-                        [&](const v1::FinishSuccessorRequest& typed) {
-                          return send(&Stub::FinishSuccessor, typed, v1::FinishSuccessorResponse());
-                        },
-                    },
-                    request);
+  const auto send = [&](const auto& typed) {
+    return Connection(options).Call(CallKind::kWrite, method_of(typed), typed).status();
+  };
+  return std::visit(send, request);
 }
 
 }  // namespace

@@ -87,8 +87,7 @@ absl::Status RunningEnsemble::WriteRecord(const Record& record) {
     set.set_path(kRecordPath);
     set.set_data(text);
     set.set_expected_version(*record_version);
-    v1::SetResponse response;
-    written = connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Set, set, &response);
+    written = connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Set, set).status();
   } else {
     v1::CreateRequest create;
     create.set_path(kRecordPath);
@@ -96,8 +95,7 @@ absl::Status RunningEnsemble::WriteRecord(const Record& record) {
     // The record has the hashes of passwords, so only the superuser may read it.
     ToProto(model::Acl{{.permissions = 0, .identity = acl::kAnyone}}, create.mutable_acl());
     PANDO_RETURN_IF_ERROR(CreateIfMissing(&connection, "/zookeeper"));
-    v1::CreateResponse response;
-    written = connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Create, create, &response);
+    written = connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Create, create).status();
   }
   if (written.ok()) {
     record_text = text;

@@ -149,10 +149,9 @@ absl::Status RecordSettings(ConnectionOptions options) {
   if (options.tls.files.certificate.empty() || !options.root.empty()) return absl::OkStatus();
   options.timeout = std::min(options.timeout, kRecordingTimeMax);
   Connection connection(options);
-  v1::DescribeServerResponse server;
-  PANDO_RETURN_IF_ERROR(connection.Call(CallKind::kRead, &v1::ClusterService::Stub::DescribeServer,
-                                        v1::DescribeServerRequest(), &server));
-  auto& settings = *server.mutable_settings();
+  auto server = connection.Read(&v1::ClusterService::Stub::DescribeServer);
+  if (!server.ok()) return server.status();
+  auto& settings = *server->mutable_settings();
   // Only the hosts of `pando init` name their peers in this domain (setup/layout.h).
   if (!settings["peer-names"].ends_with(".pando.internal")) return absl::OkStatus();
   settings.erase("super-digest");
@@ -164,8 +163,7 @@ absl::Status RecordSettings(ConnectionOptions options) {
   v1::SetRequest* const set = request.add_then_operations()->mutable_set();
   set->set_path(kSettingsPath);
   set->set_data(Line(std::map<std::string, std::string>(settings.begin(), settings.end())));
-  v1::TransactResponse response;
-  return connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Transact, request, &response);
+  return connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Transact, request).status();
 }
 
 }  // namespace

@@ -26,10 +26,9 @@ bool LacksPrevious(const v1::HistoryEntry& entry) {
 }  // namespace
 
 absl::StatusOr<int64_t> SyncedRevision(Connection* connection) {
-  v1::SyncResponse response;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::TreeService::Stub::Sync,
-                                         v1::SyncRequest(), &response));
-  return response.header().revision();
+  const auto synced = connection->Read(&v1::TreeService::Stub::Sync);
+  if (!synced.ok()) return synced.status();
+  return synced->header().revision();
 }
 
 v1::TransactRequest NoChangeAt(const std::string& path) {
@@ -52,21 +51,20 @@ absl::StatusOr<HistoryStart> ForEachChange(
     const std::function<absl::StatusOr<bool>(const v1::HistoryEntry&)>& take) {
   HistoryStart start;
   do {
-    v1::ListChangesResponse page;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::HistoryService::Stub::ListChanges, request, &page));
-    if (page.newest_first() != request.newest_first()) return HistoryTooOld();
+    const auto page = connection->Read(&v1::HistoryService::Stub::ListChanges, request);
+    if (!page.ok()) return page.status();
+    if (page->newest_first() != request.newest_first()) return HistoryTooOld();
     // The start of the log is taken from the page with the oldest changes, because the log may be
     // trimmed between two pages.
     if (request.newest_first() || request.page_token().empty())
-      start = {page.oldest_revision(), page.oldest_time_ms()};
-    for (const v1::HistoryEntry& entry : page.entries()) {
+      start = {page->oldest_revision(), page->oldest_time_ms()};
+    for (const v1::HistoryEntry& entry : page->entries()) {
       if (request.with_previous() && LacksPrevious(entry)) return HistoryTooOld();
       const absl::StatusOr<bool> goes_on = take(entry);
       if (!goes_on.ok()) return goes_on.status();
       if (!*goes_on) return start;
     }
-    request.set_page_token(page.next_page_token());
+    request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty());
   return start;
 }

@@ -12,10 +12,7 @@ absl::StatusOr<ChangeSelector> OpenPlanSession(Connection* connection, const std
   if (options.session != nullptr && options.session->last_request_id == 0) {
     // If the namespace of `top` is at its limit on sessions, this empty write finds that out and
     // drops the session, before the selector is chosen.
-    v1::TransactResponse response;
-    connection
-        ->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Transact, NoChangeAt(top),
-               &response)
+    connection->Call(CallKind::kRepeatableWrite, &v1::TreeService::Stub::Transact, NoChangeAt(top))
         .IgnoreError();
   }
   if (options.session != nullptr) return ChangeSelector::OfSession(options.session->id);

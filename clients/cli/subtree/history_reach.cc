@@ -29,23 +29,18 @@ absl::StatusOr<v1::ListChangesResponse> DescribeChangeLog(Connection* connection
   request.set_without_data(true);
   // With this range, the server neither reads its log nor waits for it to be written.
   request.set_end_revision(1);
-  v1::ListChangesResponse page;
-  const absl::Status asked =
-      connection->Call(CallKind::kRead, &v1::HistoryService::Stub::ListChanges, request, &page);
+  auto page = connection->Read(&v1::HistoryService::Stub::ListChanges, request);
   const ServerError& refusal = connection->refusal();
-  if (asked.ok() || !refusal.reason.empty() || refusal.code == grpc::StatusCode::UNIMPLEMENTED)
+  if (page.ok() || (refusal.reason.empty() && refusal.code != grpc::StatusCode::UNIMPLEMENTED))
     return page;
-  return asked;
+  return v1::ListChangesResponse();
 }
 
 std::vector<std::string> KnownServers(Connection* connection) {
   std::vector<std::string> servers = connection->options().endpoints;
-  v1::ListMembersResponse listed;
   // Only an administrator gets the list.
-  connection
-      ->Call(CallKind::kRead, &v1::ClusterService::Stub::ListMembers, v1::ListMembersRequest(),
-             &listed)
-      .IgnoreError();
+  const auto listed =
+      connection->Read(&v1::ClusterService::Stub::ListMembers).value_or(v1::ListMembersResponse());
   if (listed.members_size() == 1) return {};
   for (const v1::Member& member : listed.members()) {
     const std::string& address = member.addresses().client();

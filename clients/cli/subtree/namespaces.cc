@@ -68,9 +68,8 @@ absl::Status CreateNamespace(Connection* connection, const model::Namespace& spa
   limits.set_max_watches(space.limits.watches_max);
   limits.set_writes_per_second(space.limits.writes_per_second);
   limits.set_write_bytes_per_second(space.limits.write_bytes_per_second);
-  v1::CreateNamespaceResponse created;
   PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kWrite, &NamespaceRpcs::CreateNamespace, create, &created));
+      connection->Call(CallKind::kWrite, &NamespaceRpcs::CreateNamespace, create).status());
   for (const auto& [identity, role] : space.members) {
     v1::NamespaceMember member;
     member.mutable_identity()->set_scheme(identity.scheme);
@@ -86,8 +85,7 @@ absl::Status GrantRole(Connection* connection, const std::string& path,
   v1::GrantRequest grant;
   grant.set_path(path);
   *grant.mutable_member() = member;
-  v1::GrantResponse granted;
-  return connection->Call(CallKind::kRepeatableWrite, &NamespaceRpcs::Grant, grant, &granted);
+  return connection->Call(CallKind::kRepeatableWrite, &NamespaceRpcs::Grant, grant).status();
 }
 
 }  // namespace pando::cli::subtree

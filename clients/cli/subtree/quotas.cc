@@ -73,12 +73,10 @@ absl::Status AppendNewQuota(Connection* connection, const std::string& path,
 
 absl::Status CommitQuota(Connection* connection, const std::string& path,
                          const v1::TransactRequest& transact) {
-  v1::TransactResponse response;
-  absl::Status sent =
-      connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Transact, transact, &response);
+  const auto sent = connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Transact, transact);
   ServerError refusal = connection->refusal();
   const std::string& reason = refusal.reason;
-  if (reason.empty()) return sent;
+  if (reason.empty()) return sent.status();
   if (reason == "BAD_VERSION" || reason == "NODE_EXISTS" || reason == "NO_NODE") {
     return absl::FailedPreconditionError(absl::StrCat(
         "another client has just changed the quota of ", path, "; try again (", reason, ")"));
@@ -163,10 +161,7 @@ absl::Status RemoveQuota(Connection* connection, const std::string& path) {
   for (std::string_view above = path; above != "/"; above = model::ParentPath(above)) {
     v1::DeleteRequest request;
     request.set_path(absl::StrCat(model::kQuotaPath, base::View(above)));
-    v1::DeleteResponse response;
-    const absl::Status deleted =
-        connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Delete, request, &response);
-    if (!deleted.ok()) break;
+    if (!connection->Call(CallKind::kWrite, &v1::TreeService::Stub::Delete, request).ok()) break;
   }
   return absl::OkStatus();
 }

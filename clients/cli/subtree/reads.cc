@@ -8,11 +8,10 @@
 namespace pando::cli {
 
 absl::StatusOr<Caller> FetchCaller(Connection* connection) {
-  v1::WhoAmIResponse response;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, &v1::TreeService::Stub::WhoAmI,
-                                         v1::WhoAmIRequest(), &response));
-  Caller caller{.administrator = response.administrator()};
-  for (const v1::Identity& identity : response.identities()) {
+  const auto response = connection->Read(&v1::TreeService::Stub::WhoAmI);
+  if (!response.ok()) return response.status();
+  Caller caller{.administrator = response->administrator()};
+  for (const v1::Identity& identity : response->identities()) {
     caller.identities.push_back(ToModel(identity));
   }
   return caller;
@@ -21,10 +20,9 @@ absl::StatusOr<Caller> FetchCaller(Connection* connection) {
 absl::StatusOr<model::Acl> FetchAcl(Connection* connection, std::string_view path) {
   v1::GetAclRequest request;
   request.set_path(path.data(), path.size());
-  v1::GetAclResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &v1::TreeService::Stub::GetAcl, request, &response));
-  return ToModel(response.acl());
+  const auto response = connection->Read(&v1::TreeService::Stub::GetAcl, request);
+  if (!response.ok()) return response.status();
+  return ToModel(response->acl());
 }
 
 absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
@@ -64,24 +62,21 @@ void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t numb
 
 absl::StatusOr<v1::GetResponse> FetchNode(Connection* connection, const std::string& path,
                                           bool without_data, std::optional<int64_t> revision) {
-  v1::GetResponse node;
   if (!revision) {
     v1::GetRequest request;
     request.set_path(path);
     request.set_without_data(without_data);
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::TreeService::Stub::Get, request, &node));
-    return node;
+    return connection->Read(&v1::TreeService::Stub::Get, request);
   }
   v1::GetAtRevisionRequest request;
   request.set_path(path);
   request.set_revision(*revision);
-  v1::GetAtRevisionResponse past;
-  PANDO_RETURN_IF_ERROR(
-      connection->Call(CallKind::kRead, &v1::HistoryService::Stub::GetAtRevision, request, &past));
-  *node.mutable_header() = past.header();
-  *node.mutable_stat() = past.stat();
-  if (past.has_data() && !without_data) node.set_data(past.data());
+  const auto past = connection->Read(&v1::HistoryService::Stub::GetAtRevision, request);
+  if (!past.ok()) return past.status();
+  v1::GetResponse node;
+  *node.mutable_header() = past->header();
+  *node.mutable_stat() = past->stat();
+  if (past->has_data() && !without_data) node.set_data(past->data());
   return node;
 }
 
@@ -108,14 +103,13 @@ absl::Status ForEachUnreadableChild(Connection* connection, const std::string& p
   request.set_page_size(model::kListPageMax);
   request.set_with_stat(true);
   do {
-    v1::ListResponse page;
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &v1::TreeService::Stub::List, request, &page));
+    const auto page = connection->Read(&v1::TreeService::Stub::List, request);
+    if (!page.ok()) return page.status();
     // A list names all children, but has no Stat for the unreadable ones.
-    for (const v1::ListEntry& child : page.entries()) {
+    for (const v1::ListEntry& child : page->entries()) {
       if (!child.has_stat() && !take(child.name())) return absl::OkStatus();
     }
-    request.set_page_token(page.next_page_token());
+    request.set_page_token(page->next_page_token());
   } while (!request.page_token().empty());
   return absl::OkStatus();
 }
