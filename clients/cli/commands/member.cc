@@ -189,8 +189,7 @@ absl::StatusOr<EnsembleStatus> FetchStatusForDecision(Connection* connection) {
   const auto ask = [timeout = connection->options().timeout](ConnectionOptions options,
                                                              v1::StatusResponse* response) {
     options.timeout = timeout;
-    Connection to_member(std::move(options));
-    return AskStatus(&to_member, response);
+    return AskStatusAt(options, response);
   };
   return FetchEnsembleStatus(connection, ask);
 }

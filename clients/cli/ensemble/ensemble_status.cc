@@ -69,6 +69,11 @@ absl::Status AskStatus(Connection* connection, v1::StatusResponse* response) {
                           response);
 }
 
+absl::Status AskStatusAt(const ConnectionOptions& options, v1::StatusResponse* response) {
+  Connection connection(options);
+  return AskStatus(&connection, response);
+}
+
 bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
   const auto rank = [](const v1::StatusResponse& response) {
     return std::tuple(response.leader_id() != 0, response.header().term(),
@@ -79,14 +84,6 @@ bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
 
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection) {
   return connection->Read(&v1::ClusterService::Stub::ListMembers);
-}
-
-absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection) {
-  return FetchEnsembleStatus(connection,
-                             [](const ConnectionOptions& options, v1::StatusResponse* response) {
-                               Connection to_member(options);
-                               return AskStatus(&to_member, response);
-                             });
 }
 
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask) {

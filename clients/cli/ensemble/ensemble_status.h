@@ -27,17 +27,18 @@ struct EnsembleStatus {
 
 // Asks only the server of `connection`.
 absl::Status AskStatus(Connection* connection, v1::StatusResponse* response);
+// Asks on a connection of its own.
+absl::Status AskStatusAt(const ConnectionOptions& options, v1::StatusResponse* response);
 // Returns true if the view `a` is more recent than `b`. A view with a leader ranks highest, then
 // the later term, and then the leader's own view, from which the others learn its verdicts.
 bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b);
 
 // Asks the server of `connection`, then every other member at its own address, in parallel and for
 // at most a second. So the result is also correct for servers that are partitioned from each other.
-absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection);
-
-// Like the above, but asks each member by calling `ask`, from many threads at once.
+// It asks each member by calling `ask`, from many threads at once.
 using AskMemberAt = std::function<absl::Status(const ConnectionOptions&, v1::StatusResponse*)>;
-absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask);
+absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection,
+                                                   const AskMemberAt& ask = AskStatusAt);
 
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection);
 

@@ -33,9 +33,8 @@ ServerStatuses PollServers(const Connection& connection,
     ConnectionOptions options = OptionsForAnyServer(connection, server);
     options.timeout = std::min(options.timeout, kSuccessionPollTimeMax);
     questions[id] = std::async(std::launch::async, [options] {
-      Connection to_server(options);
       v1::StatusResponse status;
-      return AskStatus(&to_server, &status).ok() ? status : v1::StatusResponse();
+      return AskStatusAt(options, &status).ok() ? status : v1::StatusResponse();
     });
   }
   ServerStatuses statuses;

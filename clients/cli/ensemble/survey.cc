@@ -68,8 +68,7 @@ class Surveyor {
     ConnectionOptions options = OptionsForAnyServer(connection_, answer);
     options.timeout = time_max_;
     questions_.push_back(std::async(std::launch::async, [options, filled = answer]() mutable {
-      Connection connection(options);
-      return AskStatus(&connection, &filled.status).ok() ? std::optional(filled) : std::nullopt;
+      return AskStatusAt(options, &filled.status).ok() ? std::optional(filled) : std::nullopt;
     }));
   }
 

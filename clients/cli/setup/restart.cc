@@ -40,8 +40,7 @@ absl::Status AskOwnServer(const std::string& folder, const std::string& profile,
                           v1::StatusResponse* status) {
   const absl::StatusOr<ConnectionOptions> options = OptionsForOwnServer(folder, profile);
   if (!options.ok()) return options.status();
-  Connection connection(*options);
-  return AskStatus(&connection, status);
+  return AskStatusAt(*options, status);
 }
 
 absl::Status CheckHealthyVoters(const std::string& folder) {
