@@ -1,8 +1,5 @@
 #include "cli/certs/certs.h"
 
-#include <filesystem>
-#include <system_error>
-
 #include "absl/strings/str_cat.h"
 #include "base/read_file.h"
 #include "base/status.h"
@@ -12,8 +9,6 @@
 
 namespace pando::cli {
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr size_t kPemBytesMax = 1 << 20;
 constexpr size_t kNameBytesMax = 63;  // X.520 has 64 for a common name
@@ -33,8 +28,7 @@ absl::Status WritePair(const CertsOptions& options, const std::string& name, con
 
 absl::StatusOr<Authority> MakeOrReadAuthority(const CertsOptions& options) {
   const std::string path = PathOf(options, "ca.crt");
-  std::error_code error;
-  if (!fs::exists(path, error)) {
+  if (!IsPresent(path)) {
     Authority made = Authority::Make(options.days);
     PANDO_RETURN_IF_ERROR(WritePair(options, "ca", made.Pem()));
     return made;

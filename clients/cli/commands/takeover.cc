@@ -41,12 +41,12 @@ struct CheckZooKeeperOptions {
 
 // Returns none if pandod has left no backup in `folder`.
 absl::StatusOr<std::optional<migration::ZooKeeperState>> ReadRehearsed(const std::string& folder) {
-  std::error_code error;
-  for (const auto& entry : std::filesystem::directory_iterator(folder, error)) {
-    if (entry.path().extension() != ".backup") continue;
+  for (const std::string& name : ListFolder(folder).names) {
+    const std::filesystem::path file = std::filesystem::path(folder) / name;
+    if (file.extension() != ".backup") continue;
     migration::BackupReader reader(migration::NamespacePolicy::kRefuse);
     PANDO_RETURN_IF_ERROR(
-        ReadInParts(entry.path(), [&](std::string_view bytes) { return reader.Feed(bytes); }));
+        ReadInParts(file, [&](std::string_view bytes) { return reader.Feed(bytes); }));
     absl::StatusOr<migration::ZooKeeperState> state = std::move(reader).Finish();
     if (!state.ok()) return state.status();
     return std::optional(*std::move(state));

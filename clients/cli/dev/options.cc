@@ -54,10 +54,9 @@ absl::StatusOr<DirRecord> ReadRecord(const DevOptions& options) {
 
 // Returns the highest id that has data; 0: none.
 int LastServerIn(const DevOptions& options) {
-  std::error_code error;
   int last = 0;
   for (int id = 1; id <= kServersMax; ++id) {
-    if (fs::exists(DevDataDir(options, id), error)) last = id;
+    if (IsPresent(DevDataDir(options, id))) last = id;
   }
   return last;
 }
@@ -159,9 +158,7 @@ absl::Status CheckDevOptions(const DevOptions& options) {
 }
 
 absl::StatusOr<int> PrepareDevDir(const DevOptions& options) {
-  std::error_code error;
-  fs::create_directories(options.dir, error);
-  if (error) return LocalError("cannot make the folder", options.dir, error.value());
+  PANDO_RETURN_IF_ERROR(MakeFolders(options.dir));
 
   const int last = LastServerIn(options);
   if (last == 0) {

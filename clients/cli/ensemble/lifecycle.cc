@@ -6,6 +6,7 @@
 #include <system_error>
 
 #include "absl/strings/str_cat.h"
+#include "cli/files/files.h"
 #include "cli/output/output.h"
 #include "model/limits.h"
 
@@ -47,10 +48,8 @@ bool AnotherIsMember(const Surroundings& surroundings) {
 }  // namespace
 
 absl::StatusOr<bool> HoldsNoData(const std::filesystem::path& data_dir) {
-  std::error_code error;
-  for (std::filesystem::directory_iterator entry(data_dir, error), end; !error && entry != end;
-       entry.increment(error)) {
-    const std::string name = entry->path().filename();
+  const auto [names, error] = ListFolder(data_dir);
+  for (const std::string& name : names) {
     if (name != "lost+found" && !name.starts_with('.')) return false;
   }
   if (!error || error == std::errc::no_such_file_or_directory) return true;

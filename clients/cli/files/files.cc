@@ -105,4 +105,13 @@ absl::Status MakeFolders(const std::string& path) {
   return error ? LocalError("cannot make the folder", path, error.value()) : absl::OkStatus();
 }
 
+FolderListing ListFolder(const std::string& path) {
+  FolderListing listing;
+  for (std::filesystem::directory_iterator entry(path, listing.error), end;
+       !listing.error && entry != end; entry.increment(listing.error)) {
+    listing.names.push_back(entry->path().filename());
+  }
+  return listing;
+}
+
 }  // namespace pando::cli

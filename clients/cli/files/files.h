@@ -7,6 +7,8 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <system_error>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
@@ -34,6 +36,12 @@ absl::Status WriteAll(int fd, const std::string& path, std::string_view bytes);
 
 bool IsPresent(const std::string& path);
 absl::Status MakeFolders(const std::string& path);
+
+struct FolderListing {
+  std::vector<std::string> names;  // They are in no particular order.
+  std::error_code error;  // If this is set, `names` has only those that were read before the error.
+};
+FolderListing ListFolder(const std::string& path);
 
 enum class FileAccess { kByUmask, kOwnerOnly };
 

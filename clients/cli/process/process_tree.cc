@@ -14,6 +14,7 @@
 #include <system_error>
 
 #include "absl/strings/numbers.h"
+#include "cli/files/files.h"
 
 namespace pando::cli {
 namespace {
@@ -39,11 +40,10 @@ std::map<pid_t, std::vector<pid_t>> ProcessesByParent() {
   std::error_code error;
   // A /proc that belongs to another PID namespace has the wrong process ids.
   if (std::filesystem::read_symlink("/proc/self", error) != std::to_string(::getpid())) return {};
-  for (std::filesystem::directory_iterator entry("/proc", error), end; !error && entry != end;
-       entry.increment(error)) {
+  for (const std::string& name : ListFolder("/proc").names) {
     pid_t pid = 0;
-    if (!absl::SimpleAtoi(entry->path().filename().string(), &pid)) continue;
-    if (const auto parent = ParentOfProcess(entry->path())) children[*parent].push_back(pid);
+    if (!absl::SimpleAtoi(name, &pid)) continue;
+    if (const auto parent = ParentOfProcess("/proc/" + name)) children[*parent].push_back(pid);
   }
   return children;
 }

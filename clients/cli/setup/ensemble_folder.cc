@@ -20,13 +20,8 @@ namespace {
 
 // Returns the names in `folder`, without the hidden ones. A missing folder has none.
 absl::StatusOr<std::vector<std::string>> ListNames(const std::string& folder) {
-  std::error_code error;
-  std::vector<std::string> names;
-  for (std::filesystem::directory_iterator entry(folder, error), end; !error && entry != end;
-       entry.increment(error)) {
-    const std::string name = entry->path().filename();
-    if (!name.starts_with('.')) names.push_back(name);
-  }
+  auto [names, error] = ListFolder(folder);
+  std::erase_if(names, [](const std::string& name) { return name.starts_with('.'); });
   if (error && IsPresent(folder)) return LocalError("cannot list", folder, error.value());
   return names;
 }

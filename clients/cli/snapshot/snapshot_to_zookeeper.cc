@@ -70,10 +70,7 @@ absl::Status MakeOwnedFolder(const Path& path) {
 }
 
 absl::Status WriteEpoch(const Path& path, uint64_t epoch) {
-  const absl::StatusOr<std::unique_ptr<NewFile>> file = NewFile::Create(path);
-  if (!file.ok()) return file.status();
-  PANDO_RETURN_IF_ERROR((*file)->Write(absl::StrCat(epoch)));
-  PANDO_RETURN_IF_ERROR((*file)->Finish());
+  PANDO_RETURN_IF_ERROR(ReplaceText(path, absl::StrCat(epoch)));
   return GiveToOwnerOfParent(path);
 }
 
@@ -97,16 +94,16 @@ absl::StatusOr<ZooKeeperDir> InspectZooKeeperDir(const std::string& name) {
     return absl::InvalidArgumentError(absl::StrCat(
         name, " is not a directory as zoo.cfg names it, which has or gets the folder version-2"));
   }
-  for (std::filesystem::directory_iterator entry(dir.folder(), error), end; !error && entry != end;
-       entry.increment(error)) {
-    if (entry->path().filename() == migration::kFenceFile) {
+  const FolderListing listing = ListFolder(dir.folder());
+  if (listing.error && listing.error != std::errc::no_such_file_or_directory) {
+    return LocalError("cannot read", dir.folder(), listing.error.value());
+  }
+  for (const std::string& file : listing.names) {
+    if (file == migration::kFenceFile) {
       dir.fenced = true;
     } else {
-      dir.files.push_back(entry->path());
+      dir.files.push_back(dir.folder() / file);
     }
-  }
-  if (error && error != std::errc::no_such_file_or_directory) {
-    return LocalError("cannot read", dir.folder(), error.value());
   }
   if (!dir.fenced && !dir.files.empty()) {
     return absl::FailedPreconditionError(

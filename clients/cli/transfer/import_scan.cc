@@ -21,69 +21,50 @@ std::string Join(const std::string& parent, const std::string& name) {
   return parent.empty() ? name : parent + "/" + name;
 }
 
-class Scan {
- public:
-  Scan(std::vector<ImportEntry>* entries, SkippedPaths* skipped)
-      : entries_(*entries), skipped_(*skipped) {}
-
-  // REQUIRES: `folder` is in entries_. The recursion is limited by the maximum depth of paths.
-  void Folder(const ImportEntry& folder) {
-    for (const std::string& name : SortedNames(folder)) {
-      ImportEntry entry{folder.file + "/" + name, Join(folder.relative, name),
-                        model::JoinPath(folder.node, name), false};
-      const std::string objection = ObjectionTo(name, entry);
-      if (!objection.empty()) {
-        skipped_.Add(entry.relative, objection);
-        continue;
-      }
-      std::error_code ignored;  // ObjectionTo has reported errors
-      entry.is_folder = fs::is_directory(fs::symlink_status(entry.file, ignored));
-      entries_.push_back(entry);
-      if (entry.is_folder) Folder(entry);
-    }
+// Returns why the file is skipped; "" if it is not.
+std::string ObjectionTo(const std::string& name, const ImportEntry& entry) {
+  absl::Status valid = model::ValidateName(name);
+  if (valid.ok()) valid = model::ValidatePath(entry.node);
+  if (!valid.ok()) return std::string(valid.message());
+  std::error_code error;
+  const fs::file_status status = fs::symlink_status(entry.file, error);
+  switch (status.type()) {
+    case fs::file_type::regular:
+    case fs::file_type::directory:
+      return "";
+    case fs::file_type::symlink:
+      return "a symlink";
+    case fs::file_type::none:
+    case fs::file_type::not_found:
+      return absl::StrCat("cannot be read: ", error.message());
+    default:
+      return "a special file";
   }
+}
 
- private:
-  std::vector<std::string> SortedNames(const ImportEntry& folder) {
-    std::vector<std::string> names;
-    std::error_code error;
-    fs::directory_iterator at(folder.file, error);
-    while (!error && at != fs::directory_iterator()) {
-      names.push_back(at->path().filename().string());
-      at.increment(error);
-    }
-    if (error) {
-      skipped_.Add(folder.relative.empty() ? "." : folder.relative,
-                   absl::StrCat("cannot be read: ", error.message()));
-    }
-    std::sort(names.begin(), names.end());
-    return names;
+// REQUIRES: `folder` is in `entries`. The recursion is limited by the maximum depth of paths.
+void ScanBelow(const ImportEntry& folder, std::vector<ImportEntry>* entries,
+               SkippedPaths* skipped) {
+  auto [names, error] = ListFolder(folder.file);
+  if (error) {
+    skipped->Add(folder.relative.empty() ? "." : folder.relative,
+                 absl::StrCat("cannot be read: ", error.message()));
   }
-
-  // Returns why the file is skipped; "" if it is not.
-  static std::string ObjectionTo(const std::string& name, const ImportEntry& entry) {
-    absl::Status valid = model::ValidateName(name);
-    if (valid.ok()) valid = model::ValidatePath(entry.node);
-    if (!valid.ok()) return std::string(valid.message());
-    std::error_code error;
-    const fs::file_status status = fs::symlink_status(entry.file, error);
-    switch (status.type()) {
-      case fs::file_type::regular:
-      case fs::file_type::directory:
-        return "";
-      case fs::file_type::symlink:
-        return "a symlink";
-      case fs::file_type::none:
-      case fs::file_type::not_found:
-        return absl::StrCat("cannot be read: ", error.message());
-      default:
-        return "a special file";
+  std::sort(names.begin(), names.end());
+  for (const std::string& name : names) {
+    ImportEntry entry{folder.file + "/" + name, Join(folder.relative, name),
+                      model::JoinPath(folder.node, name), false};
+    const std::string objection = ObjectionTo(name, entry);
+    if (!objection.empty()) {
+      skipped->Add(entry.relative, objection);
+      continue;
     }
+    std::error_code ignored;  // ObjectionTo has reported errors
+    entry.is_folder = fs::is_directory(fs::symlink_status(entry.file, ignored));
+    entries->push_back(entry);
+    if (entry.is_folder) ScanBelow(entry, entries, skipped);
   }
-
-  std::vector<ImportEntry>& entries_;
-  SkippedPaths& skipped_;
-};
+}
 
 }  // namespace
 
@@ -96,7 +77,7 @@ absl::StatusOr<std::vector<ImportEntry>> ScanFolder(const std::string& folder,
     return absl::InvalidArgumentError(absl::StrCat("there is no folder ", folder));
   }
   std::vector<ImportEntry> entries = {{folder, "", node, true}};
-  Scan(&entries, skipped).Folder(ImportEntry(entries.front()));
+  ScanBelow(ImportEntry(entries.front()), &entries, skipped);
   return entries;
 }
 
