@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
-#include "base/check.h"
 #include "bench/clients.h"
 #include "bench/lock_load.h"
 #include "bench/process_usage.h"
@@ -17,32 +16,6 @@ namespace {
 
 // Pending operations while nodes are prepared, which is not measured.
 constexpr size_t kOutstandingToPrepare = 16;
-
-Workload::Kind WorkloadOf(Load load) {
-  switch (load) {
-    case Load::kCreate:
-      return Workload::Kind::kCreate;
-    case Load::kSet:
-      return Workload::Kind::kSet;
-    case Load::kGet:
-      return Workload::Kind::kGet;
-    case Load::kMixed:
-      return Workload::Kind::kMixed;
-    case Load::kList:
-      return Workload::Kind::kList;
-    case Load::kMulti:
-      return Workload::Kind::kMulti;
-    case Load::kSession:
-      return Workload::Kind::kSession;
-    case Load::kClickHouse:
-      return Workload::Kind::kClickHouse;
-    case Load::kWatch:
-    case Load::kLock:
-    case Load::kReconnect:
-      return Workload::Kind::kWatched;
-  }
-  CHECK(false);
-}
 
 bool WorksOnNodes(Load load) {
   return load != Load::kSession && load != Load::kLock && load != Load::kWatch &&
@@ -157,7 +130,7 @@ class Bench {
 
  private:
   absl::Status Prepare();
-  absl::Status PrepareWith(Workload::Kind kind, const std::string& root, size_t connections,
+  absl::Status PrepareWith(Load kind, const std::string& root, size_t connections,
                            size_t outstanding);
   absl::StatusOr<BenchReport> Measure();
   absl::Status TakeUsage(ProcessUsage* client, ProcessUsage* servers);
@@ -206,18 +179,16 @@ absl::StatusOr<BenchReport> Bench::Run() {
 }
 
 absl::Status Bench::Prepare() {
-  PANDO_RETURN_IF_ERROR(PrepareWith(Workload::Kind::kAncestors, RootOfLoad(), 1, 1));
+  PANDO_RETURN_IF_ERROR(PrepareWith(Load::kAncestors, RootOfLoad(), 1, 1));
   if (!WorksOnNodes(options_.load)) return absl::OkStatus();
-  if (options_.load == Load::kClickHouse)
-    return PrepareWith(Workload::Kind::kTables, RootOfLoad(), 1, 1);
+  if (options_.load == Load::kClickHouse) return PrepareWith(Load::kTables, RootOfLoad(), 1, 1);
   const size_t all = clients_->all().size();
-  PANDO_RETURN_IF_ERROR(
-      PrepareWith(Workload::Kind::kDirectories, options_.root, all, kOutstandingToPrepare));
+  PANDO_RETURN_IF_ERROR(PrepareWith(Load::kDirectories, options_.root, all, kOutstandingToPrepare));
   if (options_.load == Load::kCreate) return absl::OkStatus();
-  return PrepareWith(Workload::Kind::kCreate, options_.root, all, kOutstandingToPrepare);
+  return PrepareWith(Load::kCreate, options_.root, all, kOutstandingToPrepare);
 }
 
-absl::Status Bench::PrepareWith(Workload::Kind kind, const std::string& root, size_t connections,
+absl::Status Bench::PrepareWith(Load kind, const std::string& root, size_t connections,
                                 size_t outstanding) {
   const Workload workload(kind, WorkloadOptions(root));
   Pump pump(
@@ -243,11 +214,11 @@ absl::StatusOr<BenchReport> Bench::Measure() {
                    .silence_max = options_.timeout,
                    .partitioned = options_.load == Load::kClickHouse,
                    .on_begin = [&] { usage = TakeUsage(&client_before, &servers_before); }};
-  const Workload workload(WorkloadOf(options_.load), WorkloadOptions(RootOfLoad()));
+  const Workload workload(options_.load, WorkloadOptions(RootOfLoad()));
   std::optional<BenchReport> report;
   const WatchOptions watches{options_.watches, options_.idle_watches, options_.one_shot};
   if (options_.listen_only) {
-    const Workload one_node(Workload::Kind::kSet, {options_.root, options_.run, 1, 0, 1});
+    const Workload one_node(Load::kSet, {options_.root, options_.run, 1, 0, 1});
     auto events = RunListeners(&loop_, clients_->all(), watches, one_node, pump);
     if (!events.ok()) return events.status();
     report.emplace(BenchReport{*std::move(events), std::nullopt});

@@ -16,25 +16,15 @@
 #include "base/status.h"
 #include "base/time.h"
 #include "bench/tally.h"
+#include "bench/workload.h"
 #include "tls/material.h"
 
 namespace pando::load {
 
 enum class Protocol : uint8_t { kPipeline, kUnary, kZooKeeper, kEtcd };
 
-enum class Load : uint8_t {
-  kCreate,
-  kSet,
-  kGet,
-  kMixed,
-  kList,
-  kMulti,
-  kSession,
-  kLock,
-  kWatch,
-  kClickHouse,
-  kReconnect
-};
+// A measurement may use any kind except kAncestors, kDirectories and kTables, which prepare one.
+using Load = Workload::Kind;
 
 // How the clients protect their connections, and who they are.
 struct Security {

@@ -52,21 +52,14 @@ absl::StatusOr<asio::ip::tcp::endpoint> Resolve(Loop* loop, const std::string& e
 }
 
 // Waits for one response on each connection, then finishes the loop.
-class ResponseBarrier : public Wire::Listener {
+class ResponseBarrier : public ConnectionListener {
  public:
-  ResponseBarrier(Loop* loop, std::vector<Connection*> connections,
+  ResponseBarrier(Loop* loop, const std::vector<Connection*>& connections,
                   std::function<void()> on_response)
-      : loop_(*loop),
-        connections_(std::move(connections)),
+      : ConnectionListener(connections),
+        loop_(*loop),
         on_response_(std::move(on_response)),
-        left_(connections_.size()) {
-    for (Connection* connection : connections_) connection->set_listener(this);
-  }
-  ~ResponseBarrier() override {
-    for (Connection* connection : connections_) connection->set_listener(nullptr);
-  }
-  ResponseBarrier(const ResponseBarrier&) = delete;
-  ResponseBarrier& operator=(const ResponseBarrier&) = delete;
+        left_(connections.size()) {}
 
   void OnReady() override { CountOne(); }
   void OnAnswer(Tag, Outcome, std::string_view) override { CountOne(); }
@@ -78,7 +71,6 @@ class ResponseBarrier : public Wire::Listener {
   }
 
   Loop& loop_;
-  const std::vector<Connection*> connections_;
   const std::function<void()> on_response_;
   size_t left_;
 };

@@ -10,6 +10,8 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "bench/loop.h"
 #include "bench/wire.h"
@@ -82,6 +84,25 @@ class Connection : private Wire::Listener, private cli::BufferedSocket::Reader {
   Wire::Listener* listener_ = nullptr;
   net::Dialer dialer_;
   cli::BufferedSocket socket_;
+};
+
+// Is the listener of some connections for as long as it exists. They must outlive it.
+class ConnectionListener : public Wire::Listener {
+ public:
+  explicit ConnectionListener(std::vector<Connection*> connections)
+      : connections_(std::move(connections)) {
+    for (Connection* connection : connections_) connection->set_listener(this);
+  }
+  ~ConnectionListener() override {
+    for (Connection* connection : connections_) connection->set_listener(nullptr);
+  }
+  ConnectionListener(const ConnectionListener&) = delete;
+  ConnectionListener& operator=(const ConnectionListener&) = delete;
+
+  void OnReady() override {}
+
+ private:
+  const std::vector<Connection*> connections_;
 };
 
 }  // namespace pando::load

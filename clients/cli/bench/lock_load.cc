@@ -38,14 +38,10 @@ class LockLoad {
   SilenceAlarm silence_;
 };
 
-class LockLoad::Contender : public Wire::Listener {
+class LockLoad::Contender : public ConnectionListener {
  public:
-  Contender(LockLoad* load, Connection* connection) : load_(*load), connection_(*connection) {
-    connection_.set_listener(this);
-  }
-  ~Contender() override { connection_.set_listener(nullptr); }
-  Contender(const Contender&) = delete;
-  Contender& operator=(const Contender&) = delete;
+  Contender(LockLoad* load, Connection* connection)
+      : ConnectionListener({connection}), load_(*load), connection_(*connection) {}
 
   void Ask(Operation::Kind kind) {
     load_.operation_.kind = asked_ = kind;
@@ -53,7 +49,6 @@ class LockLoad::Contender : public Wire::Listener {
   }
   void Flush() { connection_.Flush(); }
 
-  void OnReady() override {}
   void OnAnswer(Tag, Outcome outcome, std::string_view why) override {
     if (outcome != Outcome::kDone) {
       return load_.loop_->Fail(

@@ -105,19 +105,6 @@ void Fill(const Operation& in, v1::PipelineOperation* out) {
   }
 }
 
-bool IsOnNodes(Operation::Kind kind) {
-  switch (kind) {
-    case Operation::Kind::kCreate:
-    case Operation::Kind::kSet:
-    case Operation::Kind::kGet:
-    case Operation::Kind::kList:
-    case Operation::Kind::kMulti:
-      return true;
-    default:
-      return false;
-  }
-}
-
 Outcome OutcomeOf(absl::StatusCode code) {
   if (code == absl::StatusCode::kOk) return Outcome::kDone;
   if (code == absl::StatusCode::kPermissionDenied || code == absl::StatusCode::kUnauthenticated) {
@@ -177,15 +164,13 @@ absl::Status NativeWire::Read(std::string_view bytes) {
 }
 
 void NativeWire::Ask(const Operation& operation, Tag tag) {
-  if (IsOnNodes(operation.kind)) {
-    if (options_.pipeline) {
-      SendOnPipeline(operation, tag);
-    } else {
-      SendUnary(operation, tag);
-    }
-    return;
-  }
   switch (operation.kind) {
+    case Operation::Kind::kCreate:
+    case Operation::Kind::kSet:
+    case Operation::Kind::kGet:
+    case Operation::Kind::kList:
+    case Operation::Kind::kMulti:
+      return options_.pipeline ? SendOnPipeline(operation, tag) : SendUnary(operation, tag);
     case Operation::Kind::kSession:
       SessionOf(tag).path = operation.path();
       OpenSession({Step::kOpen, tag});
@@ -225,8 +210,6 @@ void NativeWire::Ask(const Operation& operation, Tag tag) {
         CloseSession(own_, {Step::kOperation, tag});
       }
       return;
-    default:
-      CHECK(false);
   }
 }
 

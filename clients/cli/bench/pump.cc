@@ -8,16 +8,16 @@
 
 namespace pando::load {
 
-class Pump::Lane : public Wire::Listener {
+class Pump::Lane : public ConnectionListener {
  public:
   Lane(Pump* pump, Connection* connection, size_t index)
-      : pump_(*pump), connection_(*connection), next_(index), slots_(pump->options_.outstanding) {
+      : ConnectionListener({connection}),
+        pump_(*pump),
+        connection_(*connection),
+        next_(index),
+        slots_(pump->options_.outstanding) {
     for (size_t i = slots_.size(); i > 0; --i) free_.push_back(Tag{static_cast<uint32_t>(i - 1)});
-    connection_.set_listener(this);
   }
-  ~Lane() override { connection_.set_listener(nullptr); }
-  Lane(const Lane&) = delete;
-  Lane& operator=(const Lane&) = delete;
 
   bool has_room() const { return !free_.empty(); }
   void Flush() { connection_.Flush(); }
@@ -32,7 +32,6 @@ class Pump::Lane : public Wire::Listener {
     connection_.Ask(operation, tag);
   }
 
-  void OnReady() override {}
   void OnAnswer(Tag tag, Outcome outcome, std::string_view why) override {
     if (outcome == Outcome::kDenied) {
       return pump_.loop_->Fail(absl::PermissionDeniedError(

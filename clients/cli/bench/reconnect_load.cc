@@ -18,23 +18,16 @@ constexpr uint64_t kRetryPauseMsMax = 1'000;
 // result, since real clients have their own processors.
 constexpr size_t kAttemptsMax = 512;
 
-class ReconnectLoad : private Wire::Listener {
+class ReconnectLoad : private ConnectionListener {
  public:
   ReconnectLoad(Loop* loop, const std::vector<Connection*>& connections, base::Duration silence_max)
-      : loop_(loop),
+      : ConnectionListener(connections),
+        loop_(loop),
         connections_(connections),
         result_{Tally(loop->now(), loop->now() + std::chrono::hours(24))},
         silence_(loop, silence_max, "no client got its session back within --timeout") {
-    for (Connection* connection : connections_) {
-      connection->set_listener(this);
-      retries_.emplace_back(loop);
-    }
+    while (retries_.size() < connections_.size()) retries_.emplace_back(loop);
   }
-  ~ReconnectLoad() override {
-    for (Connection* connection : connections_) connection->set_listener(nullptr);
-  }
-  ReconnectLoad(const ReconnectLoad&) = delete;
-  ReconnectLoad& operator=(const ReconnectLoad&) = delete;
 
   absl::StatusOr<Reconnects> Run() {
     silence_.Start([] { return true; });

@@ -48,15 +48,14 @@ class Watches {
   Tally* tally_ = nullptr;
 };
 
-class Watches::Watcher : public Wire::Listener {
+class Watches::Watcher : public ConnectionListener {
  public:
   Watcher(Watches* watches, Connection* connection, size_t count, size_t idle)
-      : watches_(*watches), connection_(*connection), idle_(idle), seen_(count) {
-    connection_.set_listener(this);
-  }
-  ~Watcher() override { connection_.set_listener(nullptr); }
-  Watcher(const Watcher&) = delete;
-  Watcher& operator=(const Watcher&) = delete;
+      : ConnectionListener({connection}),
+        watches_(*watches),
+        connection_(*connection),
+        idle_(idle),
+        seen_(count) {}
 
   // The server has to catch up first, or the watches would report earlier writes.
   void Place(const Operation& watch) {
@@ -67,7 +66,6 @@ class Watches::Watcher : public Wire::Listener {
     connection_.Flush();
   }
 
-  void OnReady() override {}
   void OnAnswer(Tag, Outcome outcome, std::string_view why) override {
     if (outcome != Outcome::kDone) {
       watches_.loop_->Fail(absl::UnknownError(absl::StrCat("a watch failed: ", base::View(why))));

@@ -119,7 +119,10 @@ void Workload::Make(uint64_t number, Operation* operation) const {
       absl::StrAppend(one(OperationKind::kSession), options_.root, "/session-", options_.run, "-",
                       number);
       return;
-    case Kind::kWatched:
+    case Kind::kLock:
+    case Kind::kReconnect:
+      CHECK(false);
+    case Kind::kWatch:
       one(OperationKind::kSet)->append(options_.root);
       return;
     case Kind::kTables:

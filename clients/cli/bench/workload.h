@@ -25,7 +25,9 @@ class Workload {
     kList,         // a random directory
     kMulti,        // sets several neighbouring nodes in one transaction
     kSession,      // ROOT/session-RUN-N, unique to this run
-    kWatched,      // sets ROOT
+    kWatch,        // sets ROOT
+    kLock,         // is not made here, but by lock_load.h
+    kReconnect,    // is not made here, but by reconnect_load.h
     kTables,       // the tables of kClickHouse, each once (clickhouse_requests.h)
     kClickHouse,   // request N / tables of table N % tables; those of a table must run in order
   };
