@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <csignal>
 #include <map>
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -106,8 +105,7 @@ std::vector<std::string> EndpointsOf(const Globals& globals, load::Protocol prot
   }
 }
 
-absl::StatusOr<load::BenchOptions> OptionsOf(const CommandLine& line, BenchArguments arguments) {
-  const Globals& globals = line.globals;
+absl::StatusOr<load::BenchOptions> OptionsOf(const Globals& globals, BenchArguments arguments) {
   if (globals.endpoints.back().find('/') != std::string::npos) {
     return absl::InvalidArgumentError("bench does not support a root in --endpoints");
   }
@@ -208,8 +206,8 @@ void RaiseLimitOnOpenFiles() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
-absl::Status Bench(const CommandLine& line, const BenchArguments& arguments) {
-  const auto options = OptionsOf(line, arguments);
+absl::Status Bench(const Globals& globals, const BenchArguments& arguments) {
+  const auto options = OptionsOf(globals, arguments);
   if (!options.ok()) return options.status();
   RaiseLimitOnOpenFiles();
   // OpenSSL may write to a connection that the server has closed.
@@ -218,7 +216,7 @@ absl::Status Bench(const CommandLine& line, const BenchArguments& arguments) {
   std::signal(SIGPIPE, on_broken_pipe);
   if (!report.ok()) return report.status();
   const Json json = ReportJson(arguments, *options, *report);
-  const Format format = line.globals.FormatOr(Format::kTable);
+  const Format format = globals.FormatOr(Format::kTable);
   if (format == Format::kJson) {
     Print(Line(json) + "\n");
   } else {
@@ -253,12 +251,10 @@ void AddBench(CommandLine* line) {
   constexpr size_t kDataBytesMax = 16 << 20;
   constexpr size_t kMultiWritesMax = 128;  // etcd's limit, without a flag of its own
   constexpr double kRateMax = 1e8;
-  const auto arguments = std::make_shared<BenchArguments>();
+  const auto [command, arguments] = AddCommand(
+      line, &line->app, "bench", "Measure the performance of Pando, ZooKeeper or etcd", Bench);
   load::BenchOptions& options = arguments->options;
   options.root.clear();
-  CLI::App* command =
-      AddCommand(line, &line->app, "bench", "Measure the performance of Pando, ZooKeeper or etcd",
-                 [line, arguments] { return Bench(*line, *arguments); });
   command->footer(kFooter);
   command->add_option("WORKLOAD", arguments->workload, "The workload, see below")
       ->required()
@@ -269,17 +265,11 @@ void AddBench(CommandLine* line) {
           "pipeline or unary (Pando's API, with one Pipeline or separate calls), zookeeper "
           "or etcd (default pipeline)")
       ->check(CLI::IsMember(NamesOf(kProtocols)));
-  command
-      ->add_option("--connections", options.connections,
-                   "Number of connections, spread over --endpoints (default 30)")
-      ->transform(Decimal())
-      ->check(CLI::Range(size_t{1}, kConnectionsMax));
-  command
-      ->add_option("--outstanding", arguments->outstanding,
-                   "Maximum number of pending operations per connection (default 16; for session, "
-                   "lock, watch, clickhouse and reconnect 1)")
-      ->transform(Decimal())
-      ->check(CLI::Range(size_t{1}, kOutstandingMax));
+  AddNumber(command, "--connections", &options.connections, 1, kConnectionsMax,
+            "Number of connections, spread over --endpoints (default 30)");
+  AddNumber(command, "--outstanding", &arguments->outstanding, 1, kOutstandingMax,
+            "Maximum number of pending operations per connection (default 16; for session, "
+            "lock, watch, clickhouse and reconnect 1)");
   command->add_option("--rate", options.rate, "Operations per second (default: no limit)")
       ->check(CLI::Range(1e-3, kRateMax));
   AddDuration(command, "--warmup", &arguments->warmup,
@@ -288,34 +278,22 @@ void AddBench(CommandLine* line) {
               "Duration of the measurement (default 10s)");
   command->add_option("--operations", options.operations, "Maximum number of operations")
       ->transform(AtLeast(1));
-  command
-      ->add_option("--nodes", arguments->nodes,
-                   "Number of nodes to create, read and write (default 10000; for create 1000000)")
-      ->transform(Decimal())
-      ->check(CLI::Range(uint64_t{1}, load::Workload::kNodesMax));
+  AddNumber(command, "--nodes", &arguments->nodes, 1, load::Workload::kNodesMax,
+            "Number of nodes to create, read and write (default 10000; for create 1000000)");
   command
       ->add_option("--data-bytes", options.data_bytes,
                    "Size of each node, such as 512 or 4KiB (default 100)")
       ->transform(SizeAtMost(kDataBytesMax))
       ->type_name("SIZE");
-  command
-      ->add_option("--multi-writes", options.multi_writes,
-                   "Nodes per transaction of multi (default 10)")
-      ->transform(Decimal())
-      ->check(CLI::Range(size_t{1}, kMultiWritesMax));
-  command
-      ->add_option("--watches", options.watches,
-                   "For watch: number of watches on all connections (default: one on each)")
-      ->transform(Decimal())
-      ->check(CLI::Range(size_t{1}, kOutstandingMax));
+  AddNumber(command, "--multi-writes", &options.multi_writes, 1, kMultiWritesMax,
+            "Nodes per transaction of multi (default 10)");
+  AddNumber(command, "--watches", &options.watches, 1, kOutstandingMax,
+            "For watch: number of watches on all connections (default: one on each)");
   command->add_flag(
       "--one-shot", options.one_shot,
       "For watch with --protocol zookeeper: use one-shot watches, and renew each after its event");
-  command
-      ->add_option("--idle-watches", options.idle_watches,
-                   "For watch: number of further watches, each of a node that never changes")
-      ->transform(Decimal())
-      ->check(CLI::Range(size_t{0}, kIdleWatchesMax));
+  AddNumber(command, "--idle-watches", &options.idle_watches, 0, kIdleWatchesMax,
+            "For watch: number of further watches, each of a node that never changes");
   command->add_flag("--stream-per-watch", options.stream_per_watch,
                     "For watch with Pando's API: open a Watch for each watch, instead of one "
                     "WatchMany for each connection");

@@ -1,7 +1,6 @@
 // dump, load, cp and mv.
 #include "cli/copy/copy.h"
 
-#include <memory>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -220,14 +219,13 @@ void AddDump(CommandLine* line) {
 }
 
 void AddLoad(CommandLine* line) {
-  const auto arguments = std::make_shared<LoadArguments>();
-  CLI::App* command = AddCommand(line, &line->app, "load", "Write the nodes of a dump to the tree",
-                                 [line, arguments] { return RunLoad(line->globals, *arguments); });
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "load", "Write the nodes of a dump to the tree", RunLoad);
   line->inputs.AddFile(
       command->add_option("FILE", arguments->file, "The dump; - reads the standard input")
           ->required());
   AddPathPrefix(command, &arguments->path, "Where its topmost node goes (default: where it was)")
-      ->each([arguments](const std::string&) { arguments->has_path = true; });
+      ->each([arguments = arguments](const std::string&) { arguments->has_path = true; });
   AddCopyOptions(command, &arguments->copy);
   command->footer(
       absl::StrCat("Checks the whole dump first: a damaged one changes nothing.\n", kCopyRules));

@@ -93,11 +93,9 @@ void AddDu(CommandLine* line) {
                    "List the subtrees down to N levels below it (default 1; 0: only the total)")
       ->transform(AtLeast(0))
       ->type_name("N");
-  CLI::Option* largest =
-      command->add_option("--largest", arguments->largest, "List only the N largest of them")
-          ->transform(Decimal())
-          ->check(CLI::Range(size_t{1}, kLargestCountMax))
-          ->type_name("N");
+  CLI::Option* largest = AddNumber(command, "--largest", &arguments->largest, 1, kLargestCountMax,
+                                   "List only the N largest of them")
+                             ->type_name("N");
   command->add_option("--by", arguments->by, "What makes a subtree large (default bytes)")
       ->check(CLI::IsMember({"bytes", "nodes"}))
       ->needs(largest);

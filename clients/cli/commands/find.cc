@@ -1,5 +1,4 @@
 #include <limits>
-#include <memory>
 
 #include "absl/time/clock.h"
 #include "base/status.h"
@@ -59,24 +58,21 @@ absl::Status RunFind(const Globals& globals, const FindArguments& arguments) {
 }  // namespace
 
 void AddFind(CommandLine* line) {
-  const auto arguments = std::make_shared<FindArguments>();
+  const auto [command, arguments] =
+      AddCommand(line, &line->app, "find",
+                 "List the nodes that meet all conditions, at one revision", RunFind);
   subtree::Conditions* const conditions = &arguments->conditions;
-  CLI::App* command = AddCommand(line, &line->app, "find",
-                                 "List the nodes that meet all conditions, at one revision",
-                                 [line, arguments] { return RunFind(line->globals, *arguments); });
   AddPath(command, &arguments->path, "The topmost node (default /)");
-  // A callback is used, because CLI11 would leave a bound optional unset for the value "".
-  const auto add_text = [command](const char* name, std::optional<std::string>* to,
-                                  const char* description) {
-    return command->add_option_function<std::string>(
-        name, [to](const std::string& text) { *to = text; }, description);
-  };
-  add_text("--name", &conditions->name, "The name matches a pattern with *, ? or [a-z]")
+
+  AddOptionalText(command, "--name", &conditions->name,
+                  "The name matches a pattern with *, ? or [a-z]")
       ->type_name("PATTERN");
-  add_text("--path", &conditions->path, "The path matches a pattern, whose * also matches /")
+  AddOptionalText(command, "--path", &conditions->path,
+                  "The path matches a pattern, whose * also matches /")
       ->type_name("PATTERN");
-  add_text("--data", &conditions->data, "The data contains TEXT");
-  add_text("--regex", &conditions->regex, "A line of the data matches, as for grep -E")
+  AddOptionalText(command, "--data", &conditions->data, "The data contains TEXT");
+  AddOptionalText(command, "--regex", &conditions->regex,
+                  "A line of the data matches, as for grep -E")
       ->type_name("REGEX");
   command->add_flag("-i,--ignore-case", conditions->ignore_case, "Ignore case in these four");
   constexpr auto kSizeMax = static_cast<uint64_t>(std::numeric_limits<int64_t>::max());

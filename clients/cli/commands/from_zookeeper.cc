@@ -3,7 +3,6 @@
 
 #include <chrono>
 #include <filesystem>
-#include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -127,14 +126,13 @@ absl::Status ConvertZooConfig(const Globals& globals, ZooConfigOptions options) 
 void AddConfig(CommandLine* line) {
   CLI::App* config = line->app.add_subcommand("config", "Configuration files of pandod");
   config->require_subcommand(1);
-  const auto options = std::make_shared<ZooConfigOptions>();
-  CLI::App* command = AddCommand(
-      line, config, "from-zookeeper", "Print the configuration that replaces a ZooKeeper server",
-      [line, options] { return ConvertZooConfig(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, config, "from-zookeeper",
+                 "Print the configuration that replaces a ZooKeeper server", ConvertZooConfig);
   command->add_option("FILE", options->path, "Its zoo.cfg; - is the standard input")->required();
   command
       ->add_option_function<int64_t>(
-          "--id", [options](int64_t id) { options->id = id; },
+          "--id", [options = options](int64_t id) { options->id = id; },
           "Its number (default: the file myid in its dataDir)")
       ->type_name("ID");
   command
@@ -158,19 +156,15 @@ void AddConfig(CommandLine* line) {
 }
 
 void AddSnapshotFromZooKeeper(CommandLine* line, CLI::App* snapshot) {
-  const auto options = std::make_shared<ConvertOptions>();
-  CLI::App* command = AddCommand(
-      line, snapshot, "from-zookeeper", "Convert the data directory of a ZooKeeper to a backup",
-      [line, options] { return ConvertDataDir(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, snapshot, "from-zookeeper",
+                 "Convert the data directory of a ZooKeeper to a backup", ConvertDataDir);
   command->add_option("DATA_DIR", options->files.data_dir, "ZooKeeper's dataDir; it is only read")
       ->required();
   command->add_option("FILE", options->path, "File to write; - is the standard output")->required();
-  CLI::Option* log_dir =
-      command
-          ->add_option_function<std::string>(
-              "--log-dir", [options](const std::string& dir) { options->files.log_dir = dir; },
-              "ZooKeeper's dataLogDir, if it has one")
-          ->type_name("DIR");
+  CLI::Option* log_dir = AddOptionalText(command, "--log-dir", &options->files.log_dir,
+                                         "ZooKeeper's dataLogDir, if it has one")
+                             ->type_name("DIR");
   command->add_flag("--keep-sessions", options->files.keep_sessions,
                     "Keep sessions and ephemeral nodes, so that running clients only reconnect");
   command->add_flag("--stopped", options->files.stopped,

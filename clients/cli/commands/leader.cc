@@ -1,4 +1,3 @@
-#include <memory>
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
@@ -25,10 +24,10 @@ absl::Status Transfer(const Globals& globals, int64_t id) {
 void AddLeader(CommandLine* line) {
   CLI::App* leader = line->app.add_subcommand("leader", "The leader of the ensemble");
   leader->require_subcommand(1);
-  const auto id = std::make_shared<int64_t>(0);
-  AddCommand(line, leader, "transfer",
-             "Transfer the leadership to another server. Writes wait meanwhile",
-             [line, id] { return Transfer(line->globals, *id); })
+  const auto [transfer, id] =
+      AddCommand(line, leader, "transfer",
+                 "Transfer the leadership to another server. Writes wait meanwhile", Transfer);
+  transfer
       ->add_option("ID", *id, "Id of the new leader (default: the voter that is most up to date)")
       ->transform(AtLeast(1));
 }

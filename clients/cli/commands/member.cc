@@ -220,17 +220,14 @@ absl::Status MemberCheckRestart(const Globals& globals, ServerRange restarted) {
   return CheckRollingRestart(*status, awaiting_vote, restarted);
 }
 
-void AddId(CLI::App* command, int64_t* id) {
-  AddServerNumber(command, "ID", id, "Id of the server");
+void AddId(const Command<int64_t>& added) {
+  AddServerNumber(added.command, "ID", added.arguments, "Id of the server");
 }
 
 void AddServerRange(const Command<ServerRange>& added, const char* count_help) {
   AddServerNumber(added.command, "COUNT", &added.arguments->count, count_help);
-  added.command
-      ->add_option("--first-id", added.arguments->first,
-                   "Count the servers from this id instead of 1")
-      ->transform(Decimal())
-      ->check(CLI::Range(int64_t{1}, int64_t{UINT16_MAX}));
+  AddNumber(added.command, "--first-id", &added.arguments->first, 1, int64_t{UINT16_MAX},
+            "Count the servers from this id instead of 1");
 }
 
 }  // namespace
@@ -250,20 +247,18 @@ void AddMember(CommandLine* line) {
   CLI::App* add = AddCommand(
       line, member, "add", "Add a server as a learner, which gets all data but does not vote",
       [line, id, peer, voter] { return MemberAdd(line->globals, *id, *peer, *voter); });
-  AddId(add, id.get());
+  AddId({add, id.get()});
   add->add_option("PEER", *peer, "HOST:PORT at which other servers reach it")
       ->required()
       ->check(CheckEndpoint, "");
   add->add_flag("--voter", *voter, "Make it a voter as soon as it runs and has caught up");
   AddId(AddCommand(
-            line, member, "promote",
-            "Make a learner a voter. Waits up to --timeout for it to join, and again to catch up",
-            [line, id] { return MemberPromote(line->globals, *id); }),
-        id.get());
+      line, member, "promote",
+      "Make a learner a voter. Waits up to --timeout for it to join, and again to catch up",
+      MemberPromote));
   AddId(AddCommand(line, member, "rm",
                    "Remove a member permanently. A leader transfers the leadership first",
-                   [line, id] { return MemberRm(line->globals, *id); }),
-        id.get());
+                   MemberRm));
   AddServerRange(
       AddCommand(line, member, "shrink",
                  "Remove all members but 1 to COUNT, if a majority of these votes and is healthy",

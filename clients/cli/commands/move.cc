@@ -373,11 +373,8 @@ Command<MoveOptions> AddMove(CommandLine* line, CLI::App* parent, const std::str
   line->inputs.AddCredentialsFile(command, "--zookeeper-auth-file", &options->credentials,
                                   "File with credentials for ZooKeeper, one per line");
   constexpr uint64_t kOutstandingMax = 10'000;
-  command
-      ->add_option("--outstanding", options->outstanding,
-                   "Maximum number of pending requests to the source (default 256)")
-      ->transform(Decimal())
-      ->check(CLI::Range(uint64_t{1}, kOutstandingMax))
+  AddNumber(command, "--outstanding", &options->outstanding, 1, kOutstandingMax,
+            "Maximum number of pending requests to the source (default 256)")
       ->type_name("N");
   AddDuration(
       command, "--recheck", &options->recheck,

@@ -155,6 +155,13 @@ CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std
       name, [items](const Strings& lists) { *items = ItemsOf(lists); }, description);
 }
 
+CLI::Option* AddOptionalText(CLI::App* command, const std::string& name,
+                             std::optional<std::string>* text, const std::string& description) {
+  // A callback is used, because CLI11 would leave a bound optional unset for the value "".
+  return command->add_option_function<std::string>(
+      name, [text](const std::string& given) { *text = given; }, description);
+}
+
 void AddReport(CLI::App* command, std::string* file) {
   command
       ->add_option("--report", *file,
@@ -164,10 +171,7 @@ void AddReport(CLI::App* command, std::string* file) {
 
 void AddServerNumber(CLI::App* command, const char* name, int64_t* number, const char* help) {
   // The limit is that of pandod's --id.
-  command->add_option(name, *number, help)
-      ->required()
-      ->transform(Decimal())
-      ->check(CLI::Range(int64_t{1}, int64_t{UINT16_MAX}));
+  AddNumber(command, name, number, 1, int64_t{UINT16_MAX}, help)->required();
 }
 
 CLI::Option* FromVariable(CLI::Option* option, const std::string& variable, Blanks blanks) {

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <type_traits>
 #include <vector>
 
 namespace pando::cli {
@@ -43,6 +44,10 @@ CLI::Option* AddWords(CLI::App* command, const std::string& name, std::vector<st
 CLI::Option* AddList(CLI::App* command, const std::string& name, std::vector<std::string>* items,
                      const std::string& description);
 
+// Adds an option whose value may be empty, which differs from a missing option.
+CLI::Option* AddOptionalText(CLI::App* command, const std::string& name,
+                             std::optional<std::string>* text, const std::string& description);
+
 // Adds --report, the file for the paths that an import or export skips.
 void AddReport(CLI::App* command, std::string* file);
 // Adds a required id of a server, or number of servers.
@@ -61,6 +66,15 @@ std::string CheckEndpoint(const std::string& text);
 CLI::Validator Decimal();
 CLI::Validator AtLeast(int64_t min);
 CLI::Validator SizeAtMost(uint64_t bytes_max);  // such as 512, 4KiB or 1Mi
+
+// Adds an option or argument with a whole number from `min` to `max`.
+template <class Number, class Bound>
+CLI::Option* AddNumber(CLI::App* command, const std::string& name, Number* number,
+                       std::type_identity_t<Bound> min, Bound max, const std::string& description) {
+  return command->add_option(name, *number, description)
+      ->transform(Decimal())
+      ->check(CLI::Range(min, max));
+}
 
 }  // namespace pando::cli
 

@@ -1,4 +1,3 @@
-#include <memory>
 
 #include "cli/commands/command.h"
 #include "cli/commands/data_argument.h"
@@ -16,7 +15,7 @@ struct SetOptions {
   std::optional<int64_t> if_version;
 };
 
-absl::Status Set(const Globals& globals, const SetOptions& options) {
+absl::Status RunSet(const Globals& globals, const SetOptions& options) {
   // Null data requires --null, because a missing argument is more likely a mistake.
   if (options.data.given() == options.null) {
     return absl::InvalidArgumentError("set requires one of DATA, --file FILE and --null");
@@ -41,9 +40,8 @@ absl::Status Set(const Globals& globals, const SetOptions& options) {
 }  // namespace
 
 void AddSet(CommandLine* line) {
-  const auto options = std::make_shared<SetOptions>();
-  CLI::App* command = AddCommand(line, &line->app, "set", "Replace a node's data",
-                                 [line, options] { return Set(line->globals, *options); });
+  const auto [command, options] =
+      AddCommand(line, &line->app, "set", "Replace a node's data", RunSet);
   AddPath(command, &options->path, "The node")->required();
   options->data.AddTo(line, command, "New data; - reads the standard input");
   command->add_flag("--null", options->null, "Set null data, which is different from empty data");

@@ -168,20 +168,16 @@ absl::Status ToZooKeeper(const Globals& globals, WayBack way) {
 }
 
 void AddToZooKeeper(CommandLine* line, CLI::App* snapshot) {
-  const auto way = std::make_shared<WayBack>();
-  CLI::App* command =
-      AddCommand(line, snapshot, "to-zookeeper", "Write the files on which a ZooKeeper starts",
-                 [line, way] { return ToZooKeeper(line->globals, *way); });
+  const auto [command, way] = AddCommand(
+      line, snapshot, "to-zookeeper", "Write the files on which a ZooKeeper starts", ToZooKeeper);
   command
       ->add_option("FILE", way->source,
                    "ZooKeeper's zoo.cfg. With a second argument: the data directory of a stopped "
                    "server, or a backup; - is the standard input")
       ->required();
   command->add_option("DATA_DIR", way->data_dir, "ZooKeeper's zoo.cfg, or only its dataDir");
-  command
-      ->add_option_function<std::string>(
-          "--log-dir", [way](const std::string& dir) { way->log_dir = dir; },
-          "Without zoo.cfg: ZooKeeper's dataLogDir, if it has one")
+  AddOptionalText(command, "--log-dir", &way->log_dir,
+                  "Without zoo.cfg: ZooKeeper's dataLogDir, if it has one")
       ->type_name("DIR");
   command->add_flag("--namespaces-as-acls", way->namespaces_as_acls,
                     "Limit the ACLs in each namespace to its members, instead of refusing");
@@ -202,17 +198,15 @@ void AddSnapshot(CommandLine* line) {
   CLI::App* snapshot = line->app.add_subcommand("snapshot", "Backups of the ensemble");
   snapshot->require_subcommand(1);
 
-  const auto what = std::make_shared<SaveOptions>();
-  CLI::App* save = AddCommand(line, snapshot, "save", "Save a backup, while the ensemble is in use",
-                              [line, what] { return Save(line->globals, *what); });
+  const auto [save, what] =
+      AddCommand(line, snapshot, "save", "Save a backup, while the ensemble is in use", Save);
   save->add_option("FILE", what->path, "File to write; - is the standard output")->required();
   CLI::Option* local =
       save->add_flag("--local", what->local,
                      "Save what the server that answers has applied, even without a leader");
   CLI::Option* data_dir =
-      save->add_option_function<std::string>(
-              "--from-data-dir", [what](const std::string& dir) { what->data_dir = dir; },
-              "Save the data directory of a stopped server, with its log; DIR is only read")
+      AddOptionalText(save, "--from-data-dir", &what->data_dir,
+                      "Save the data directory of a stopped server, with its log; DIR is only read")
           ->type_name("DIR")
           ->excludes(local);
   save->add_flag("--without-log", what->without_log,
@@ -224,9 +218,8 @@ void AddSnapshot(CommandLine* line) {
       "readable\nonly by its owner. --timeout limits the time in which nothing arrives, not the "
       "whole backup.");
 
-  const auto from = std::make_shared<std::string>();
-  CLI::App* inspect = AddCommand(line, snapshot, "inspect", "Verify a backup, and show a summary",
-                                 [line, from] { return Inspect(line->globals, *from); });
+  const auto [inspect, from] =
+      AddCommand(line, snapshot, "inspect", "Verify a backup, and show a summary", Inspect);
   inspect->add_option("FILE", *from, "The backup; - is the standard input")->required();
 
   const auto options = std::make_shared<RestoreOptions>();

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
-#include <memory>
 #include <optional>
 #include <string>
 #include <system_error>
@@ -171,12 +170,11 @@ void AddCheckZooKeeper(CommandLine* line) {
 }
 
 void AddFinalizeMove(CommandLine* line) {
-  const auto enforce_quotas = std::make_shared<bool>(false);
-  AddCommand(
+  const auto [command, enforce_quotas] = AddCommand(
       line, &line->app, "finalize-move",
       "Declare a move from ZooKeeper final, and stop giving out its guessable session passwords",
-      [line, enforce_quotas] { return FinalizeMove(line->globals, *enforce_quotas); })
-      ->add_flag("--enforce-quotas", *enforce_quotas, "Enforce all hard quotas from now on");
+      FinalizeMove);
+  command->add_flag("--enforce-quotas", *enforce_quotas, "Enforce all hard quotas from now on");
 }
 
 }  // namespace pando::cli
