@@ -12,6 +12,7 @@
 #include "cli/commands/take_back.h"
 #include "cli/commands/version.h"
 #include "cli/connection/cluster_id.h"
+#include "cli/subtree/reads.h"
 
 namespace pando::cli {
 namespace {
@@ -154,11 +155,7 @@ ConnectionOptions Globals::ToConnectionOptions() const {
           .is_cluster_typed = cluster != 0};
 }
 
-Connection Globals::ConnectWithoutRoot() const {
-  ConnectionOptions options = Connect().options();
-  options.root.clear();
-  return Connection(std::move(options));
-}
+Connection Globals::ConnectWithoutRoot() const { return Connection(OptionsWithoutRoot(Connect())); }
 
 CLI::App* AddCommand(CommandLine* line, CLI::App* parent, const std::string& name,
                      const std::string& description, std::function<absl::Status()> run) {

@@ -184,8 +184,7 @@ class ProgressReporter {
                         : "lost the connection to " + trouble);
   }
   void Following() {
-    elapsed_ = progress_->elapsed();
-    progress_.reset();
+    End();
     Note(absl::StrFormat("copied %d nodes in %.1f s; following, until Ctrl-C ends it",
                          mirror_.Copied().size(), static_cast<double>(elapsed_.count()) / 1000));
   }

@@ -10,66 +10,38 @@
 namespace pando::cli {
 namespace {
 
-std::string PathOf(const v1::TransactOperation& operation) {
-  switch (operation.operation_case()) {
-    case v1::TransactOperation::kCreate:
-      return operation.create().path();
-    case v1::TransactOperation::kSet:
-      return operation.set().path();
-    case v1::TransactOperation::kDelete:
-      return operation.delete_().path();
-    case v1::TransactOperation::kCheck:
-      return operation.check().path();
-    case v1::TransactOperation::kGet:
-      return operation.get().path();
-    default:
-      return "";
-  }
-}
-
-// Returns the result of an operation as JSON.
-Json OutcomeJson(const v1::TransactOperation& operation, const v1::TransactResult& result) {
+// The result of an operation.
+struct OperationOutcome {
   Json json;
+  std::string cell;  // for a table
+};
+
+OperationOutcome DescribeResult(const v1::TransactOperation& operation,
+                                const v1::TransactResult& result) {
   switch (result.result_case()) {
     case v1::TransactResult::kCreate:
-      json = {{"operation", "create"},
-              {"path", result.create().path()},
-              {"stat", StatJson(result.create().stat())}};
-      break;
+      return {{{"operation", "create"},
+               {"path", result.create().path()},
+               {"stat", StatJson(result.create().stat())}},
+              "created"};
     case v1::TransactResult::kSet:
-      json = {{"operation", "set"},
-              {"path", PathOf(operation)},
-              {"stat", StatJson(result.set().stat())}};
-      break;
+      return {{{"operation", "set"},
+               {"path", operation.set().path()},
+               {"stat", StatJson(result.set().stat())}},
+              absl::StrCat("version ", result.set().stat().version())};
     case v1::TransactResult::kDelete:
-      json = {{"operation", "rm"},
-              {"path", PathOf(operation)},
-              {"removed_count", result.delete_().removed_count()}};
-      break;
-    case v1::TransactResult::kGet:
-      json = {{"operation", "get"}, {"path", PathOf(operation)}};
+      return {{{"operation", "rm"},
+               {"path", operation.delete_().path()},
+               {"removed_count", result.delete_().removed_count()}},
+              absl::StrCat("removed ", result.delete_().removed_count())};
+    case v1::TransactResult::kGet: {
+      Json json = {{"operation", "get"}, {"path", operation.get().path()}};
       PutData(&json, DataOf(result.get()));
       json["stat"] = StatJson(result.get().stat());
-      break;
+      return {std::move(json), Preview(DataOf(result.get()))};
+    }
     default:
-      json = {{"operation", "check"}, {"path", PathOf(operation)}};
-  }
-  return json;
-}
-
-// Returns the result of an operation for a table.
-std::string OutcomeCell(const v1::TransactResult& result) {
-  switch (result.result_case()) {
-    case v1::TransactResult::kCreate:
-      return "created";
-    case v1::TransactResult::kSet:
-      return absl::StrCat("version ", result.set().stat().version());
-    case v1::TransactResult::kDelete:
-      return absl::StrCat("removed ", result.delete_().removed_count());
-    case v1::TransactResult::kGet:
-      return Preview(DataOf(result.get()));
-    default:
-      return "holds";
+      return {{{"operation", "check"}, {"path", operation.check().path()}}, "holds"};
   }
 }
 
@@ -113,8 +85,8 @@ absl::Status Txn(const Globals& globals, const std::string& file) {
   Json results = Json::array();
   Table table({{"OPERATION"}, {"PATH"}, {"RESULT"}});
   for (int i = 0; i < operations.size(); ++i) {
-    Json json = OutcomeJson(operations[i], response.results(i));
-    table.Add({json["operation"], json["path"], OutcomeCell(response.results(i))});
+    auto [json, cell] = DescribeResult(operations[i], response.results(i));
+    table.Add({json["operation"], json["path"], cell});
     results.push_back(std::move(json));
   }
   if (format == Format::kJson) {

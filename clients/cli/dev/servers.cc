@@ -85,9 +85,8 @@ std::optional<DevServers::Ended> DevServers::TakeEnded() {
 
 absl::Status DevServers::Stop(const std::function<void()>& wait) {
   const auto all_ended = [this] {
-    bool all = true;
-    for (auto& [id, child] : children_) all = child.End().has_value() && all;
-    return all;
+    return std::ranges::all_of(children_,
+                               [](auto& entry) { return entry.second.End().has_value(); });
   };
   for (auto& [id, child] : children_) child.Send(SIGTERM);
   const Clock::time_point deadline = Clock::now() + kStopMax;

@@ -1,6 +1,5 @@
 #include "cli/mirror/quota_forecast.h"
 
-#include <functional>
 #include <optional>
 
 #include "absl/strings/str_cat.h"
@@ -11,20 +10,6 @@
 
 namespace pando::cli {
 namespace {
-
-// A subtree that is missing or unreadable counts as empty.
-absl::Status WalkIfThere(Connection* connection, const std::string& path,
-                         const std::function<void(const v1::WalkEntry&)>& take) {
-  v1::WalkRequest request;
-  request.set_path(path);
-  request.set_without_data(true);
-  absl::Status walked = Walk(connection, request, [&](const v1::WalkEntry& entry) {
-    take(entry);
-    return absl::OkStatus();
-  });
-  const std::string& reason = connection->refusal().reason;
-  return reason == "NO_NODE" || reason == "PERMISSION_DENIED" ? absl::OkStatus() : walked;
-}
 
 bool Exceeds(int64_t used, int64_t more, std::optional<int64_t> limit) {
   return limit && more > 0 && used + more > *limit;
@@ -39,11 +24,17 @@ absl::StatusOr<QuotaForecast> QuotaForecast::Read(Connection* connection, const 
   if (!quotas.ok()) return quotas.status();
   for (const subtree::Quota& found : *quotas) {
     Quota& quota = forecast.quotas_.emplace_back(Quota{found.path, found.limits, {}});
-    const auto count = [&](const v1::WalkEntry& entry) {
+    v1::WalkRequest request;
+    request.set_path(quota.path);
+    request.set_without_data(true);
+    const absl::Status walked = Walk(connection, request, [&](const v1::WalkEntry& entry) {
       quota.usage += {1, entry.stat().data_length()};
       forecast.bytes_[entry.path()] = entry.stat().data_length();
-    };
-    PANDO_RETURN_IF_ERROR(WalkIfThere(connection, quota.path, count));
+      return absl::OkStatus();
+    });
+    // A subtree that is missing or unreadable counts as empty.
+    const std::string& reason = connection->refusal().reason;
+    if (reason != "NO_NODE" && reason != "PERMISSION_DENIED") PANDO_RETURN_IF_ERROR(walked);
   }
   return forecast;
 }

@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "cli/connection/walk.h"
 #include "cli/subtree/node.h"
+#include "cli/subtree/origin.h"
 #include "cli/subtree/path_order.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
@@ -94,7 +95,7 @@ absl::StatusOr<std::vector<Quota>> ReadQuotas(Connection* connection, const std:
   std::map<std::string, std::string, PathOrder> limits;
   std::map<std::string, std::string, PathOrder> usages;
   const auto concerns = [&path](std::string_view top) {
-    return !top.empty() && (model::IsWithin(top, path) || model::IsWithin(path, top));
+    return !top.empty() && Overlap(top, path);
   };
   v1::WalkRequest request;
   request.set_path(model::kQuotaPath);

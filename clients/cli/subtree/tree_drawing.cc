@@ -27,12 +27,10 @@ struct Node {
 
 // Adds the missing ancestors of `path` up to one of `nodes->back()`, topmost first.
 void AddMissingAncestors(const std::string& path, std::vector<Node>* nodes) {
-  std::vector<std::string> missing;
-  for (std::string_view parent = model::ParentPath(path);
-       !model::IsWithin(nodes->back().path, parent); parent = model::ParentPath(parent)) {
-    missing.emplace_back(parent);
+  for (size_t end = path.find('/', 1); end != path.npos; end = path.find('/', end + 1)) {
+    const std::string ancestor = path.substr(0, end);
+    if (!model::IsWithin(nodes->back().path, ancestor)) nodes->push_back({ancestor, false});
   }
-  for (auto it = missing.rbegin(); it != missing.rend(); ++it) nodes->push_back({*it, false});
 }
 
 // The nodes at `paths` with all their ancestors below the first, still in the order of PathBefore.
