@@ -101,7 +101,7 @@ class ConnectionListener : public Wire::Listener {
 
   void OnReady() override {}
 
- private:
+ protected:
   const std::vector<Connection*> connections_;
 };
 

@@ -2,13 +2,12 @@
 
 #include <unistd.h>
 
-#include <fstream>
-#include <sstream>
 #include <string>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/read_file.h"
 
 namespace pando::load {
 namespace {
@@ -18,16 +17,11 @@ constexpr uint64_t kBytesPerKilobyte = 1'024;
 constexpr size_t kUserTicksField = 11;
 constexpr size_t kSystemTicksField = 12;
 
-std::string ReadAll(const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  return text.str();
-}
-
 absl::StatusOr<ProcessUsage> UsageOf(pid_t process) {
   const std::string folder = absl::StrCat("/proc/", process, "/");
-  const std::string status = ReadAll(folder + "status");
-  const std::optional<uint64_t> ticks = CpuTicks(ReadAll(folder + "stat"));
+  const std::string status = base::ReadFileBytes(folder + "status", SIZE_MAX).value_or("");
+  const std::optional<uint64_t> ticks =
+      CpuTicks(base::ReadFileBytes(folder + "stat", SIZE_MAX).value_or(""));
   const std::optional<uint64_t> resident = StatusBytes(status, "VmRSS");
   const std::optional<uint64_t> resident_max = StatusBytes(status, "VmHWM");
   if (!ticks || !resident || !resident_max) {

@@ -23,7 +23,6 @@ class ReconnectLoad : private ConnectionListener {
   ReconnectLoad(Loop* loop, const std::vector<Connection*>& connections, base::Duration silence_max)
       : ConnectionListener(connections),
         loop_(loop),
-        connections_(connections),
         result_{Tally(loop->now(), loop->now() + std::chrono::hours(24))},
         silence_(loop, silence_max, "no client got its session back within --timeout") {
     while (retries_.size() < connections_.size()) retries_.emplace_back(loop);
@@ -60,7 +59,6 @@ class ReconnectLoad : private ConnectionListener {
   void OnAnswer(Tag, Outcome, std::string_view) override {}
 
   Loop* const loop_;
-  const std::vector<Connection*>& connections_;
   Reconnects result_;
   size_t started_ = 0;
   absl::Status last_failure_;

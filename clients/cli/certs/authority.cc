@@ -1,7 +1,6 @@
 #include "cli/certs/authority.h"
 
 #include <arpa/inet.h>
-#include <openssl/pem.h>
 #include <openssl/rand.h>
 
 #include <algorithm>
@@ -15,6 +14,7 @@
 #include "base/host_name.h"
 #include "base/host_port.h"
 #include "base/status.h"
+#include "tls/pem.h"
 
 namespace pando::cli {
 namespace {
@@ -71,21 +71,13 @@ tls::X509Certificate NewCertificate(const std::string& name, const std::string& 
   return certificate;
 }
 
-template <class Write>
-std::string PemOf(const Write& write) {
-  const tls::Bio bio(BIO_new(BIO_s_mem()));
-  CHECK(bio != nullptr);
-  CHECK(write(bio.get()) == 1);
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(bio.get(), &text);
-  return {text, static_cast<size_t>(size)};
-}
-
-PemPair PemPairOf(X509* certificate, EVP_PKEY* key) {
-  return {PemOf([&](BIO* bio) { return PEM_write_bio_X509(bio, certificate); }),
-          PemOf([&](BIO* bio) {
-            return PEM_write_bio_PrivateKey(bio, key, nullptr, nullptr, 0, nullptr, nullptr);
-          })};
+PemPair PemPairOf(X509* certificate, const tls::PrivateKey& key) {
+  std::vector<tls::X509Certificate> chain;
+  chain.emplace_back(X509_dup(certificate));
+  PemPair pair{tls::WritePem(chain), tls::WritePem(key)};
+  CHECK(!pair.certificate.empty());
+  CHECK(!pair.key.empty());
+  return pair;
 }
 
 }  // namespace
@@ -113,7 +105,7 @@ PemPair Authority::Sign(const std::string& name, const std::string& usage,
   }
   // OpenSSL chooses the hash that suits the key: SHA-256, or none for Ed25519.
   CHECK(X509_sign(c, key_.get(), nullptr) > 0);
-  return PemPairOf(c, key.get());
+  return PemPairOf(c, key);
 }
 
 Authority Authority::Make(int days, const std::string& name, const std::string& organization) {
@@ -152,7 +144,7 @@ PemPair Authority::SignClient(const std::string& name, int days, int64_t after_s
   return Sign(name, "clientAuth", {}, days, after_s);
 }
 
-PemPair Authority::Pem() const { return PemPairOf(certificate_.get(), key_.get()); }
+PemPair Authority::Pem() const { return PemPairOf(certificate_.get(), key_); }
 
 bool HasOnly(const std::string& text, std::string_view punctuation) {
   return std::ranges::all_of(text, [&](char c) {

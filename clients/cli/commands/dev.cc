@@ -28,8 +28,8 @@ void AddDev(CommandLine* line) {
       ->transform(Decimal())
       ->type_name("P");
   command
-      ->add_option_function<int>(
-          "--console-port", [options](int port) { options->console_port = port; },
+      ->add_option(
+          "--console-port", options->console_port,
           "Port of the web console; 0: no console (default 7409, or a free port if that is taken "
           "or with another --base-port)")
       ->transform(Decimal())

@@ -119,12 +119,11 @@ absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& pe
   request.set_id(id);
   request.mutable_addresses()->set_peer(peer);
   request.set_becomes_voter(voter);
-  v1::AddMemberResponse response;
-  PANDO_RETURN_IF_ERROR(
-      connection.Call(CallKind::kRepeatableWrite, &ClusterStub::AddMember, request, &response));
+  const auto added = connection.Call(CallKind::kRepeatableWrite, &ClusterStub::AddMember, request);
+  if (!added.ok()) return added.status();
   const Format format = globals.FormatOr(Format::kTable);
-  PrintMembers(response.members(), globals);
-  const std::string how = HowToStart(id, response.members());
+  PrintMembers(added->members(), globals);
+  const std::string how = HowToStart(id, added->members());
   if (format == Format::kTable && !how.empty()) Note(how);
   return absl::OkStatus();
 }

@@ -72,9 +72,7 @@ std::string CheckRootedEndpoints(const std::string& list) {
 
 CLI::Option* AddServers(CLI::App* command, const std::string& name, Strings* endpoints,
                         const std::string& description) {
-  return command
-      ->add_option_function<Strings>(
-          name, [endpoints](const Strings& lists) { *endpoints = ItemsOf(lists); }, description)
+  return AddList(command, name, endpoints, description)
       ->allow_extra_args(false);  // the next word is another argument
 }
 

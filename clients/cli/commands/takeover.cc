@@ -143,10 +143,10 @@ absl::Status FinalizeMove(const Globals& globals, bool enforce_quotas) {
   Connection connection = globals.Connect();
   v1::FinalizeMoveRequest request;
   request.set_enforce_quotas(enforce_quotas);
-  v1::FinalizeMoveResponse response;
-  PANDO_RETURN_IF_ERROR(connection.Call(
-      CallKind::kRepeatableWrite, &v1::ClusterService::Stub::FinalizeMove, request, &response));
-  Print(globals.format == Format::kJson ? Line({{"revision", response.header().revision()}}) + "\n"
+  const auto response =
+      connection.Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::FinalizeMove, request);
+  if (!response.ok()) return response.status();
+  Print(globals.format == Format::kJson ? Line({{"revision", response->header().revision()}}) + "\n"
                                         : "the move is final: new sessions get random passwords\n");
   return absl::OkStatus();
 }

@@ -1,6 +1,7 @@
 #include "cli/copy/write.h"
 
 #include "absl/strings/str_cat.h"
+#include "acl/scheme.h"
 #include "base/check.h"
 #include "base/wire.h"
 #include "cli/output/acl_text.h"
@@ -115,14 +116,12 @@ std::string ObjectionTo(const Write& write) {
     return absl::StrCat("more than the ", BytesText(model::kValueBytesHardMax),
                         " that a node can hold");
   }
-  size_t acl_bytes = 0;
   for (const model::AclEntry& entry : write.acl) {
     if (!IsText(entry.identity.scheme) || !IsText(entry.identity.id)) {
       return "its ACL has an id that is not text";
     }
-    acl_bytes += entry.identity.scheme.size() + entry.identity.id.size();
   }
-  if (acl_bytes > model::kAclBytesMax || write.acl.size() > model::kAclEntriesMax) {
+  if (acl::BytesOf(write.acl) > model::kAclBytesMax || write.acl.size() > model::kAclEntriesMax) {
     return absl::StrCat("its ACL has more than ", model::kAclEntriesMax, " entries or ",
                         BytesText(model::kAclBytesMax));
   }

@@ -1,9 +1,7 @@
 #include "cli/dev/options.h"
 
-#include <filesystem>
 #include <nlohmann/json.hpp>
 #include <numeric>
-#include <system_error>
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
@@ -13,8 +11,6 @@
 
 namespace pando::cli {
 namespace {
-
-namespace fs = std::filesystem;
 
 constexpr int kPortsPerServer = 10;
 constexpr int kPortMax = 65'535;
@@ -37,9 +33,8 @@ absl::Status WriteRecord(const DevOptions& options, int founders) {
 
 absl::StatusOr<DirRecord> ReadRecord(const DevOptions& options) {
   const std::string path = RecordPath(options);
-  std::error_code error;
   // Early versions ran one server and did not write this file.
-  if (!fs::exists(path, error)) return DirRecord{.founders = 1};
+  if (!IsPresent(path)) return DirRecord{.founders = 1};
   const absl::StatusOr<std::string> text = ReadRegularFile(path, kRecordBytesMax);
   if (!text.ok()) return text.status();
   const nlohmann::json json = nlohmann::json::parse(*text, nullptr, /*allow_exceptions=*/false);

@@ -9,6 +9,7 @@
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_format.h"
+#include "cli/files/files.h"
 
 namespace pando::cli {
 namespace {
@@ -40,9 +41,9 @@ std::string SocketLink(const std::string& table, LoopbackConnection connection) 
 
 bool Holds(pid_t process, const std::string& link) {
   std::error_code error;
-  for (const fs::directory_entry& descriptor :
-       fs::directory_iterator(absl::StrCat("/proc/", process, "/fd"), error)) {
-    if (fs::read_symlink(descriptor.path(), error) == link) return true;
+  const fs::path folder = absl::StrCat("/proc/", process, "/fd");
+  for (const std::string& descriptor : ListFolder(folder).names) {
+    if (fs::read_symlink(folder / descriptor, error) == link) return true;
   }
   return false;
 }
