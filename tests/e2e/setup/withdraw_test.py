@@ -98,7 +98,8 @@ class Withdrawals(HostsCase):
         self.hosts[1].start()
         self.admin("set", "-p", "/after", "x")
         self.assertFalse(self.gets_in(leaked, self.hosts[0]))
-        # Leaving the root withdraws it, but not an intermediate that is trusted by itself later.
+        # A rotation to a CA of Pando's own withdraws the operator's root. The ensemble must still
+        # be able to rotate to a further intermediate of that root afterwards.
         for first_step in (), options("third"):
             self.rotate(*first_step)
             self.rotate()
