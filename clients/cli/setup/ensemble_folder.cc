@@ -184,7 +184,7 @@ void EnsembleFolder::PutWithdrawals(const model::Withdrawals& more) {
 void EnsembleFolder::CompleteWithdrawals() {
   model::Withdrawals cas;
   for (const std::string& fingerprint : trust.Dropped())
-    cas.insert({{acl::kX509Scheme, tls::kCaNamePrefix + fingerprint}});
+    cas.insert({.identity = {acl::kX509Scheme, tls::kCaNamePrefix + fingerprint}});
   PutWithdrawals(cas);
   if (withdrawn.empty()) return;
   const std::string text = WithdrawalFileText(withdrawn);

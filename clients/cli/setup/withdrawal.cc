@@ -61,7 +61,7 @@ absl::Status WithdrawCredentials(Site* site, const std::string& name,
   if (!deployed.ok()) return deployed.status();
   model::Withdrawals withdrawals = {certificates};
   for (const std::string& digest : {site->folder.record.applications.at(name).digest, *deployed}) {
-    if (!digest.empty()) withdrawals.insert({{acl::kDigestScheme, digest}});
+    if (!digest.empty()) withdrawals.insert({.identity = {acl::kDigestScheme, digest}});
   }
   return SendWithdrawals(site, withdrawals);
 }
@@ -104,7 +104,8 @@ absl::Status WithdrawHosts(Site* site, const std::string& name, const std::set<i
           absl::StrCat(name, " is still a member: run `pando member rm ", id,
                        "` first, or name an earlier server of that host as server-ID"));
     }
-    withdrawals.insert({{acl::kX509Scheme, folder.layout.Subject(CommonNameOfServer(id))}});
+    withdrawals.insert(
+        {.identity = {acl::kX509Scheme, folder.layout.Subject(CommonNameOfServer(id))}});
     folder.record.hosts.emplace(id, name);
     if (const auto host = folder.hosts.extract(id)) folder.Remove(host.mapped().Folder());
   }
