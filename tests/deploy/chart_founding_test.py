@@ -2,7 +2,8 @@
 
 import unittest
 
-from chart_test import CHART, INIT, claim, cluster_with, documents, helm, one, pod_of, render
+from chart_test import (BUCKET, CHART, INIT, claim, cluster_with, documents, helm, one, pod_of,
+                        render)
 from k8s.cluster import environment_of, files_of
 from ordinary_clusters_test import variables
 
@@ -93,6 +94,31 @@ class Founding(unittest.TestCase):
         for revision, is_told in ((1, False), (2, True)):
             secrets = {f"sh.helm.release.v1.pando.v{revision}": {"release": b""}}
             self.assertEqual(file in files_of(pod, container, secrets), is_told)
+
+
+class Restoring(unittest.TestCase):
+    def job(self, docs):
+        (job,) = (d for d in docs if d["metadata"]["name"].startswith("pando-restore"))
+        return job
+
+    def test_the_job_knows_whether_its_backup_lies_among_those_of_the_release(self):
+        volume = {"backup": {"enabled": True}}
+        for values, source, own in ((BUCKET, "s3://bucket/pando/file", "file"),
+                                    (BUCKET, "s3://bucket/pando/chosen/file", ""),
+                                    (BUCKET, "pvc://pando-backup/file", ""),
+                                    (volume, "pvc://pando-backup/file", "file"),
+                                    (volume, "https://pando-backup/file", ""),
+                                    ({}, "pvc://pando-backup/file", "")):
+            pod, _ = pod_of(self.job(documents(render(values | {"restore": {"from": source}}))))
+            for container in (*pod.get("initContainers", []), *pod["containers"]):
+                self.assertIn({"name": "OWN_BACKUP", "value": own}, container["env"], source)
+
+    def test_an_installation_does_not_meet_the_job_of_an_earlier_one(self):
+        """Helm would take over the finished job, and nothing would restore the new servers."""
+        values = {"restore": {"from": "https://files/backup"}}
+        self.assertNotEqual(*(self.job(render_in_cluster(values=values))["metadata"]
+                              for _ in range(2)))
+        self.assertEqual(render(values), render(values), "each sync would replace the job")
 
 
 if __name__ == "__main__":

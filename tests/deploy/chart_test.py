@@ -91,6 +91,8 @@ JOINING = {"clusterId": "feed000000000002", "admin": {"existingSecret": "operato
                     "from": [{"podSelector": {"matchLabels": {"app": "zk"}}}]}}
 INIT = {"init": {"enabled": True, "clusterId": "feed000000000001"}, "zookeeper": {"enabled": True},
         "backup": {"enabled": True}}
+BUCKET = {"objectStorage": {"endpoint": "https://s3.example", "existingSecret": "s3"},
+          "backup": {"enabled": True, "url": "s3://bucket/pando"}}
 MATRIX = {
     "default": {},
     "one": {"replicas": 1, "initialReplicas": 1},

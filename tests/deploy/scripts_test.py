@@ -166,6 +166,45 @@ class Bootstrap(Script):
         self.assertEqual(self.calls(NEXT_REVISION=str(record)), ["pando bootstrap"])
 
 
+class Restore(Script):
+    name = "restore.sh"
+    NAMED = "pando-20260102T031700Z-5f0c2a9e41d7b386.snapshot"
+    LATER = "pando-20260103T031700Z-5f0c2a9e41d7b386.snapshot"
+    # A restored ensemble has another id.
+    AFTER_A_RESTORE = "pando-20260104T031700Z-5f0c2a9e52aa0c11.snapshot"
+
+    def restores(self, *others, named=NAMED, is_own=True):
+        """Returns whether the script restores `named` from a folder that also has `others`. If it
+        pauses instead, an operator restores the ensemble meanwhile."""
+        backups = pathlib.Path(tempfile.mkdtemp(dir=self.folder))
+        for name in (named, *others):
+            (backups / name).touch()
+        for name in ("calls", "answer.health"):
+            (self.folder / name).unlink(missing_ok=True)
+        for words in ("snapshot inspect", "status", "restore"):
+            self.answer(words, "{}")
+        (self.bin / "sleep").write_text('#!/bin/sh\ntouch "$STATE/answer.health"')
+        code, self.output, calls = self.run_script(
+            RESTORE_FILE=str(backups / named), RESTORE_ABOVE="0", PANDO_ENDPOINTS="a,b,c",
+            OWN_BACKUP=named if is_own else "")
+        self.assertEqual(code, 0, self.output)
+        return any(call.startswith("pando restore") for call in calls)
+
+    def test_a_restore_that_has_been_carried_out_is_not_repeated(self):
+        """A rollback, or a value that stays in Git, starts the job again after the next loss."""
+        self.assertFalse(self.restores(self.LATER, self.AFTER_A_RESTORE))
+        self.assertIn(self.AFTER_A_RESTORE, self.output)
+
+    def test_any_backup_of_the_last_ensemble_is_restored(self):
+        self.assertTrue(self.restores())
+        self.assertTrue(self.restores(self.LATER, self.AFTER_A_RESTORE + ".Ab12Cd"))
+        self.assertTrue(self.restores(self.NAMED, named=self.AFTER_A_RESTORE))
+
+    def test_other_folders_and_other_names_prove_nothing(self):
+        self.assertTrue(self.restores(self.AFTER_A_RESTORE, is_own=False))
+        self.assertTrue(self.restores(self.AFTER_A_RESTORE, named="chosen.snapshot"))
+
+
 class PreStop(Script):
     name = "pre-stop.sh"
     options = "-uc"

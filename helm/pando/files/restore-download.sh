@@ -10,6 +10,11 @@ case $RESTORE_URL in
       exit 1
     fi
     rclone copyto "$object" "$RESTORE_FILE"
+    # restore.sh needs the names of the release's other backups, so each gets an empty file.
+    if [ -n "$OWN_BACKUP" ]; then
+      names=$(rclone lsf --files-only --include='pando-*.snapshot' "${object%/*}/")
+      for name in $names; do : >"${RESTORE_FILE%/*}/$name"; done
+    fi
     ;;
   *) rclone copyurl "$RESTORE_URL" "$RESTORE_FILE" ;;
 esac

@@ -1,6 +1,21 @@
 # shellcheck shell=sh
 # Restores $RESTORE_FILE as soon as all servers of $PANDO_ENDPOINTS run, unless one of them has data.
+#
+# If the backup comes from the folder in which this release saves its own, $OWN_BACKUP is its name there: pando-TIME-ID.snapshot.
+# Every restore changes the id. So if the folder's newest backup has another id, this job may be repeating a restore that is long
+# done, as after a rollback or with a value that has stayed in Git. The job then leaves the choice to an operator.
 pando snapshot inspect "$RESTORE_FILE"
+id_of() { echo "${1##*/}" | sed -n 's/^pando-[0-9TZ]*-\([0-9a-f]*\)\.snapshot$/\1/p'; }
+newest=$OWN_BACKUP
+for file in "${RESTORE_FILE%/*}"/pando-*.snapshot; do
+  if [ -n "$(id_of "$file")" ]; then newest=${file##*/}; fi
+done
+if [ -n "$(id_of "$OWN_BACKUP")" ] && [ "$(id_of "$OWN_BACKUP")" != "$(id_of "$newest")" ]; then
+  echo "nothing is restored, because a later ensemble has saved $newest after $OWN_BACKUP." \
+    "If the servers are empty, name its backup in restore.from, or run 'pando restore' with the backup that you want"
+  until pando health >/dev/null 2>&1; do sleep 2; done
+  exit 0
+fi
 for server in $(echo "$PANDO_ENDPOINTS" | tr , ' '); do
   until [ -n "$(pando --endpoints "$server" status -o json)" ]; do sleep 1; done
 done

@@ -4,12 +4,14 @@
 {{- $claim := regexFind "^pvc://[^/]+" $from | trimPrefix "pvc://" -}}
 {{- $download := regexMatch "^(s3|https?)://" $from -}}
 {{- $file := $download | ternary "/var/lib/backup/backup.snapshot" (regexReplaceAll "^pvc://[^/]+" $from "/var/lib/backup") -}}
-# This job is not a hook, because `helm install --wait` would run a hook only after the servers are ready. Jobs are
-# immutable, so its name has a hash of the values.
+{{- $ownFolder := .Values.backup.url | default (printf "pvc://%s" (include "pando.backupClaim" .)) | trimSuffix "/" -}}
+{{- $own := eq $from (printf "%s/%s" $ownFolder (base $from)) | ternary (base $from) "" | include "pando.literal" -}}
+# This job is not a hook, because `helm install --wait` would run a hook only after the servers are ready. Jobs are immutable,
+# so its name has a hash of the values. If Helm sees the cluster, the name is random, because an uninstallation may leave the job.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  name: {{ $name }}-restore-{{ list .Values .Chart.Version .Release.Revision | toJson | sha256sum | trunc 5 }}
+  name: {{ $name }}-restore-{{ list .Values .Chart.Version (and (include "pando.serverClaims" .) (randAlphaNum 8)) | toJson | sha256sum | trunc 5 }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "pando.labels" . | nindent 4 }}
 spec:
@@ -28,6 +30,7 @@ spec:
           env:
             - {name: RESTORE_FILE, value: {{ $file }}}
             - {name: RESTORE_URL, value: {{ include "pando.literal" $from }}}
+            - {name: OWN_BACKUP, value: {{ $own }}}
             {{- include "pando.rcloneEnv" . | nindent 12 }}
           volumeMounts:
             - {name: restore-source, mountPath: /var/lib/backup}
@@ -42,6 +45,7 @@ spec:
           {{- include "pando.shell" (list . "restore") | nindent 10 }}
           env:
             - {name: RESTORE_FILE, value: {{ include "pando.literal" $file }}}
+            - {name: OWN_BACKUP, value: {{ $own }}}
             - {name: RESTORE_ABOVE, value: {{ .Values.restore.above | int64 | quote }}}
             - name: PANDO_ENDPOINTS
               value: {{ regexReplaceAll "[0-9]+=([^,]*):7401" (include "pando.initialCluster" .) "${1}:7400" | quote }}
