@@ -10,6 +10,7 @@ import unittest
 import yaml
 from chart_founding_test import UPGRADE, render_in_cluster
 from chart_test import (
+    BUCKET,
     CHART,
     EVERYTHING,
     INIT,
@@ -83,7 +84,7 @@ class Data(unittest.TestCase):
             for docs in (documents(render(values)), render_in_cluster(values=merged(values, INIT))):
                 for kept in (one(docs, "PersistentVolumeClaim"), *of_kind(docs, "Secret")):
                     self.assertEqual({name: value for name, value in annotations(kept).items()
-                                      if not name.startswith("meta.helm.sh/")}, KEPT)
+                                      if not name.startswith(("meta.helm.sh/", "pando/"))}, KEPT)
 
     def test_a_claim_that_helm_cannot_take_into_the_release_is_left_alone(self):
         """The chart of 0.5.0 created the claim as a hook, so it does not belong to the release."""
@@ -91,6 +92,18 @@ class Data(unittest.TestCase):
             docs = render_in_cluster(claim("pando-backup"), flags=[UPGRADE], values=values)
             self.assertEqual(of_kind(docs, "PersistentVolumeClaim"), [])
             self.assertNotIn("pando-claim", str(docs))
+
+    def test_the_claim_stays_in_the_release_when_the_backups_leave_it(self):
+        """Helm 3 cannot roll back to an object that exists but has left the release."""
+        installed = one(render_in_cluster(values=BACKUPS), "PersistentVolumeClaim")
+        bound = installed | {"status": {"phase": "Bound"}}
+        other_size = merged(BUCKET, {"backup": {"persistence": {"size": "1Gi"}}})
+        for there, values, wanted in (([bound], BUCKET, [installed]), ([bound], {}, [installed]),
+                                      ([], BUCKET, []), ([installed], BUCKET, []),
+                                      ([bound], other_size, [])):
+            docs = render_in_cluster(*there, flags=[UPGRADE], values=values)
+            self.assertEqual(of_kind(docs, "PersistentVolumeClaim"), wanted, (there, values))
+            self.assertNotIn("'claimName': 'pando-backup'", str(docs))
 
     def test_some_pod_uses_the_claim_at_once(self):
         """A claim that no pod uses might get no volume before the first backup, and the GitOps

@@ -1,10 +1,14 @@
 {{- /* After the loss of a node, the manual tells the operator to apply only this file, because the chart refuses an
 upgrade while a server is down. */ -}}
-{{- $claim := include "pando.backupClaim" . -}}
-{{- if and (include "pando.enabled" .) $claim (not .Values.backup.persistence.existingClaim) }}
-{{- /* Charts before 0.6.0 have created the claim as a hook. Helm refuses to take such an object into the release, so it stays as it is. */}}
-{{- $there := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
-{{- if or (not $there) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $there) .Release.Name) }}
+{{- $claim := printf "%s-backup" (include "pando.fullname" .) -}}
+{{- $there := lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim -}}
+{{- $volume := printf "%s %s" .Values.backup.persistence.size .Values.backup.persistence.storageClassName | trim -}}
+{{- $isUsed := and (include "pando.backupClaim" .) (not .Values.backup.persistence.existingClaim) -}}
+{{- /* A claim that is no longer used stays in the release while it needs no change: Helm 3 could not roll back to it otherwise. */ -}}
+{{- $stays := and (eq (dig "status" "phase" "" $there) "Bound") (eq (dig "metadata" "annotations" "pando/volume" "" $there) $volume) -}}
+{{- /* Charts before 0.6.0 have created the claim as a hook. Helm refuses to take such an object into the release, so it stays as it is. */ -}}
+{{- $isOwn := or (not $there) (eq (dig "metadata" "annotations" "meta.helm.sh/release-name" "" $there) .Release.Name) -}}
+{{- if and (include "pando.enabled" .) $isOwn (or $isUsed $stays) }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
@@ -13,6 +17,7 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "pando.labels" . | nindent 4 }}
   annotations:
+    pando/volume: {{ $volume | quote }}
     # Backups must outlive the release.
     {{- include "pando.kept" . | nindent 4 }}
     # The claim belongs to the release even if kubectl has created it.
@@ -26,7 +31,7 @@ spec:
   resources:
     requests:
       storage: {{ .Values.backup.persistence.size | quote }}
-{{- if not (include "pando.backupHolder" .) }}
+{{- if and $isUsed (not (include "pando.backupHolder" .)) }}
 {{- $pod := include "pando.claimingPod" . }}
 ---
 # Helm's --wait and Argo CD wait until the claim has a volume, and most storage classes create one only when a pod
@@ -39,6 +44,5 @@ metadata:
   labels: {{- include "pando.labels" . | nindent 4 }}
 spec:
   template: {{- $pod | nindent 4 }}
-{{- end }}
 {{- end }}
 {{- end }}
