@@ -43,6 +43,19 @@ class Founding(unittest.TestCase):
         self.assertNotEqual(*(founding_objects(render_in_cluster(values=INIT))["Job"]["metadata"]
                               for _ in range(2)))
 
+    def test_no_installation_starts_while_a_job_of_an_earlier_one_waits_for_servers(self):
+        """That job would found or restore the new servers with the earlier values."""
+        def refusal(job, *flags):
+            with cluster_with(job) as cluster:
+                return helm("template", "pando", CHART, *cluster, *flags, check=False).stderr
+
+        ended = {"status": {"conditions": [{"type": "Complete", "status": "True"}]}}
+        for values in ({}, {"restore": {"from": "https://files/backup"}}):
+            (job,) = (d for d in render_in_cluster(values=values)
+                      if d["kind"] == "Job" and "annotations" not in d["metadata"])
+            self.assertIn(f"delete job {job['metadata']['name']}", refusal(job))
+            self.assertEqual((refusal(job | ended), refusal(job, UPGRADE)), ("", ""))
+
     def test_nothing_is_founded_where_data_may_exist(self):
         self.assertEqual(founding_objects(documents(render())), {}, "helm template")
         for name, docs in {

@@ -76,6 +76,12 @@
 {{- if and $chosen $given (ne $chosen (lower $given)) (not .Values.clusterId) -}}
 {{- fail (printf "init.clusterId is %s, but this release has the ensemble %s: use its own values and Secrets, or adopt it (docs/production.md, Adopt a running ensemble)" $given $chosen) -}}
 {{- end -}}
+{{- /* After a refused upgrade, an uninstallation leaves the job that founds or restores. */ -}}
+{{- range (lookup "batch/v1" "Job" .Release.Namespace "").items -}}
+{{- if and $.Release.IsInstall (regexMatch (printf "^%s-(bootstrap|restore)-[a-z0-9]+$" (include "pando.fullname" $)) .metadata.name) (not (.status).conditions) -}}
+{{- fail (printf "a job of an earlier installation could found or restore this one: run `kubectl -n %s delete job %s` first" $.Release.Namespace .metadata.name) -}}
+{{- end -}}
+{{- end -}}
 {{- include "pando.restoreGuards" . -}}
 {{- include "pando.joinGuards" . -}}
 {{- $running := include "pando.running" . | fromJson -}}
