@@ -33,8 +33,10 @@ std::optional<Finding> JudgeMember(const MemberState& member, bool has_leader) {
         absl::StrCat("down or frozen: neither the other members nor this client hear it (",
                      member.silence, ")"),
         absl::StrCat("Start it; the last line of its log says why it has stopped. If it is gone "
-                     "for good, run `pando member rm ",
-                     member.id, "` and add a new server.")};
+                     "for good, replace it: on hosts, run `pando member rm ",
+                     member.id,
+                     "` and add a new server; on Kubernetes, see docs/disaster-recovery.md, A lost "
+                     "node.")};
   }
   if (!member.silence.empty() && !member.is_local_elsewhere) {
     return Finding{

@@ -39,7 +39,9 @@ class Ensembles(DoctorCase):
         report = self.expect({"no-spare-voter": [], "member-down": [first.id]}, ensemble,
                              "members,clocks", SOON)
         self.assertIn("critical: only 2 of 3 voters work", report.text("no-spare-voter"))
-        self.assertIn(f"pando member rm {first.id}", report.text("member-down"))
+        self.assertIn(f"on hosts, run `pando member rm {first.id}`", report.text("member-down"))
+        self.assertIn("on Kubernetes, see docs/disaster-recovery.md, A lost node",
+                      report.text("member-down"))
         self.assertEqual([(gap["checks"], gap["servers"]) for gap in report["unchecked"]],
                          [(["clocks"], [first.id])])
         self.assertEqual(report["passed"], [])
