@@ -185,6 +185,7 @@ Report RunChecks(const Examination& examination, const std::set<std::string>& wa
   for (Gap& gap : gaps) {
     if (!gap.unchecked.checks.empty()) report.unchecked.push_back(std::move(gap.unchecked));
   }
+  if (wanted.contains("placement")) ListPlacement(examination, &report);
   return report;
 }
 

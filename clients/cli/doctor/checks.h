@@ -47,6 +47,8 @@ Findings CheckUpgrade(const Examination& examination);
 
 // placement_checks.cc
 Findings CheckPlacement(const Examination& examination);
+// Lists the machine and the zone of each server that has answered, unless no server names either.
+void ListPlacement(const Examination& examination, Report* report);
 
 // resource_checks.cc
 Findings CheckServing(const Examination& examination);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "base/text.h"
@@ -54,6 +55,19 @@ Findings CheckPlacement(const Examination& examination) {
          "To survive the loss of a zone, spread the voters over three zones."});
   }
   return findings;
+}
+
+void ListPlacement(const Examination& examination, Report* report) {
+  Listing listing = {"placement", "Placement", Table({{"SERVER", true}, {"MACHINE"}, {"ZONE"}}),
+                     Json::array()};
+  bool is_known = false;
+  for (const ServerState& server : examination.servers) {
+    const ServerDiagnostics& says = server.says;
+    is_known = is_known || !says.machine.empty() || !says.zone.empty();
+    listing.table.Add({absl::StrCat(says.id), says.machine, says.zone});
+    listing.rows.push_back({{"id", says.id}, {"machine", says.machine}, {"zone", says.zone}});
+  }
+  if (is_known) report->listings.push_back(std::move(listing));
 }
 
 }  // namespace pando::cli::doctor

@@ -112,8 +112,11 @@ class Founding(DoctorCase):
         ensemble = self.ensemble()
         for server, machine, zone in zip(ensemble.servers.values(), "aab", "xyy", strict=True):
             server.spawn(f"--machine={machine}", f"--zone={zone}")
-        self.expect({"majority-on-one-machine": [1, 2], "majority-in-one-zone": [2, 3]}, ensemble,
-                    "placement,settings")
+        report = self.expect({"majority-on-one-machine": [1, 2], "majority-in-one-zone": [2, 3]},
+                             ensemble, "placement,settings")
+        self.assertEqual(report["placement"], [{"id": 1, "machine": "a", "zone": "x"},
+                                               {"id": 2, "machine": "a", "zone": "y"},
+                                               {"id": 3, "machine": "b", "zone": "y"}])
 
     def test_separate_ensembles_with_one_cluster_id(self):
         ensemble = self.ensemble(count=2)
