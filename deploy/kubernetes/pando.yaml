@@ -38,7 +38,12 @@ spec:
         - podSelector: {}
       ports:
         - port: client
+    # Scrapers, and `pando doctor` in the pods of this release.
     - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/instance: pando
+              app.kubernetes.io/name: pando
         - namespaceSelector: {}
       ports:
         - port: http

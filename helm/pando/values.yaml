@@ -199,7 +199,7 @@ networkPolicy:
   # Who can reach the client port, and the ZooKeeper port.
   clients:
     - podSelector: {}
-  # Who can reach the HTTP port, for example to scrape metrics.
+  # Who can reach the HTTP port, for example to scrape metrics. The release's own pods always can.
   metrics:
     - namespaceSelector: {}
 

@@ -6,8 +6,8 @@ import unittest
 from pathlib import Path
 
 from chart_founding_test import UPGRADE, founding_objects, hooks, render_in_cluster
-from chart_test import (CHART, INIT, JOINING, claim, cluster_with, documents, helm, merged, one,
-                        pod_of, render)
+from chart_test import (BUCKET, CHART, INIT, JOINING, claim, cluster_with, documents, helm, merged,
+                        one, pod_of, render)
 from ordinary_clusters_test import variables
 
 FIRST_BACKUP = "Job/pando-first-backup"
@@ -81,21 +81,32 @@ class Init(unittest.TestCase):
         self.assertEqual(own, {"topologyKey": "kubernetes.io/hostname", "labelSelector": one(
             documents(render()), "StatefulSet")["spec"]["selector"]})
 
-    def test_one_server_per_node_is_refused_while_two_servers_that_stay_share_one(self):
-        def refusal(nodes, values):
-            pods = [{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name},
-                     "spec": {"nodeName": node} if node else {}} for name, node in nodes.items()]
-            with cluster_with(one(documents(render()), "StatefulSet"), *pods) as flags:
-                return helm("template", "pando", CHART, *flags, UPGRADE, values=values,
-                            check=False).stderr
+    def test_the_hook_checks_one_server_per_node_even_without_a_cluster(self):
+        for is_on in (False, True):
+            hook = one(documents(render({"oneServerPerNode": is_on})), "Job", "pando-resize-before")
+            self.assertIn({"name": "ONE_SERVER_PER_NODE", "value": str(is_on).lower()},
+                          pod_of(hook)[0]["containers"][0]["env"])
 
-        rule = {"oneServerPerNode": True}
-        crowded = {"pando-1": "a", "pando-2": "b", "pando-3": "a"}
-        self.assertIn("pando-1 and pando-3 share the node a", refusal(crowded, rule))
-        self.assertEqual(refusal(crowded, {}), "")
-        for nodes in (crowded | {"pando-3": "c", "pando-4": "a", "pando-admin-1": "a"},
-                      {"pando-1": "a", "pando-2": None, "pando-3": None}):
-            self.assertEqual(refusal(nodes, rule), "", nodes)
+    def test_doctor_reaches_the_http_ports_whoever_may_scrape_them(self):
+        for metrics in ([], [{"namespaceSelector": {"matchLabels": {"metrics": "yes"}}}]):
+            docs = documents(render(INIT | {"networkPolicy": {"metrics": metrics}}))
+            _, labels = pod_of(one(docs, "Deployment", "pando-admin"))
+            own, *others = (peer for rule in one(docs, "NetworkPolicy")["spec"]["ingress"]
+                            if rule["ports"] == [{"port": "http"}] for peer in rule["from"])
+            self.assertEqual(others, metrics)
+            self.assertLessEqual(own["podSelector"]["matchLabels"].items(), labels.items())
+
+    def test_a_pod_tells_doctor_whether_the_bucket_has_backups(self):
+        docs = documents(render(INIT | BUCKET))
+        (admin,), (watcher,), (job,) = (pod_of(one(docs, *which))[0]["containers"] for which in (
+            ("Deployment", "pando-admin"), ("Deployment", "pando-backups"), ("CronJob",)))
+        (lock,) = (entry for entry in admin["env"] if entry["name"] == "PANDO_BACKUP_LOCK")
+        self.assertEqual(watcher["image"], job["image"])
+        for entry in (lock, *job["env"]):
+            if entry["name"] != "PANDO_ENDPOINTS":
+                self.assertIn(entry, watcher["env"])
+        # During an adoption, that pod would count as a client that TLS shuts out.
+        self.assertNotIn("PANDO_BACKUP_LOCK", render(ADOPTED | BUCKET))
 
     def test_a_job_on_a_lost_node_does_not_stop_later_backups(self):
         """A job on a lost node counts as active until the node is deleted, even after the job's

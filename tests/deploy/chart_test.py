@@ -103,6 +103,7 @@ MATRIX = {
     "init": INIT,
     "init with a pod for backups": INIT | {"backup": {"enabled": True,
                                                       "persistence": {"ownPod": True}}},
+    "init with a bucket": INIT | BUCKET,
     "open": {"networkPolicy": {"enabled": False}},
     "closed": {"networkPolicy": {"clients": [], "metrics": []}},
     "anywhere": {"topologySpread": []},

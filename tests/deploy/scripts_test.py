@@ -4,6 +4,7 @@ These tests cover every decision of the scripts. tests/k8s tests that the real b
 the fake does.
 """
 
+import json
 import os
 import pathlib
 import subprocess
@@ -205,6 +206,26 @@ class Restore(Script):
         self.assertTrue(self.restores(self.AFTER_A_RESTORE, named="chosen.snapshot"))
 
 
+class HoldBackupLock(Script):
+    """For a bucket. The tests of `pando doctor` run the script for a volume."""
+
+    name = "hold-backup-lock.sh"
+    environment = {"PANDO_BACKUP_TO": ":s3:bucket/pando", "PANDO_BACKUP_LOCK": "/lock"}
+
+    def test_the_lock_is_held_only_while_the_bucket_has_a_backup(self):
+        """The first pause under the lock empties the bucket, and the next one ends the script."""
+        (self.bin / "rclone").write_text(FAKE)
+        (self.bin / "rclone").chmod(0o755)
+        (self.bin / "pando").write_text('#!/bin/sh\necho held; shift 6; "$@"; echo released')
+        (self.bin / "sleep").write_text(
+            '#!/bin/sh\n[ -s "$STATE/answer.lsf" ] && : >"$STATE/answer.lsf"')
+        for listing, wanted in (("", ""), ("pando-1.snapshot\n", "held\nreleased\n")):
+            self.answer("lsf", listing)
+            _, output, calls = self.run_script("hold", "pando")
+            self.assertEqual(output, wanted)
+        self.assertRegex(calls[0], "^rclone lsf .* :s3:bucket/pando/$")
+
+
 class PreStop(Script):
     name = "pre-stop.sh"
     options = "-uc"
@@ -288,6 +309,24 @@ class Resize(Script):
         self.answer("member")
         self.assertEqual(self.resize("before")[::2],
                          (0, ["check-restart 3", "shrink 3", *self.ADDED]))
+
+    def test_one_server_per_node_needs_proof_that_each_server_has_its_own(self):
+        def outcome(*machines, **environment):
+            (self.folder / "calls").unlink(missing_ok=True)
+            rows = [{"id": 1, "machine": machine, "zone": "one"} for machine in machines]
+            self.answer("doctor", json.dumps({"placement": rows}, separators=(",", ":")))
+            code, output, changes = self.resize("before", ONE_SERVER_PER_NODE="true", **environment)
+            return output if code and "shrink 3" not in changes else ""
+
+        self.running()
+        self.answer("member")
+        self.assertEqual(outcome("a", "ab", "b"), "")
+        self.assertIn("--http pando-1.peers:7402,pando-2.peers:7402,pando-3.peers:7402\n",
+                      (self.folder / "calls").read_text(), "only the servers that stay count")
+        self.assertIn("share the node a", outcome("a", "b", "a", ALLOW_UNAVAILABLE="true"))
+        for unknown in ((), ("a", "", "")):
+            self.assertIn("do not name their nodes", outcome(*unknown))
+            self.assertEqual(outcome(*unknown, ALLOW_UNAVAILABLE="true"), "")
 
     def test_servers_that_are_too_old_to_add_voters_can_be_upgraded(self):
         self.running()

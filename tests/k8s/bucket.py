@@ -13,6 +13,9 @@ NAME, KEY, SECRET = "BUCKET", "KEY", "SECRET"
 
 class Bucket:
     endpoint = f"http://{ADDRESS}:{PORT}"
+    # rclone reaches the bucket with these options.
+    options = ("--config=/dev/null", "--s3-provider=Other", f"--s3-endpoint={endpoint}",
+               f"--s3-access-key-id={KEY}", f"--s3-secret-access-key={SECRET}")
 
     def __init__(self, folder):
         self.folder = folder / "s3" / NAME

@@ -282,6 +282,10 @@ class LostCluster(Operator):
         self.assert_only_the_new_profile_works()
         self.save_backup()
         self.assert_in_order()
+        for file in list(bucket.folder.rglob("*.snapshot")):
+            run("rclone", "deletefile", f":s3:{file.relative_to(bucket.folder.parent)}",
+                *bucket.options)
+        self.assert_in_order("backups-missing")
 
     def assert_only_the_new_profile_works(self):
         self.assertEqual(self.as_shop("get", "/kept"), "yes")
@@ -376,7 +380,8 @@ class FromTheLastRelease(Operator):
         self.wait_for_pods()
 
         # The operator follows the advice of the changelog, at first too early.
-        self.assertIn("share the node", self.type(f"! {reuse} --set oneServerPerNode=true"))
+        self.type(f"! {reuse} --set oneServerPerNode=true")
+        self.assertIn("share the node", self.kubectl("logs", "job/pando-resize-before"))
         nodes = self.node_of("server")
         crowded = next(pod for pod, node in nodes.items() if list(nodes.values()).count(node) == 2)
         self.type(BLOCKS["A lost disk"][0].replace("pando-3", crowded))

@@ -46,14 +46,16 @@ void CheckBackupLock(Connection* connection, const Examination& examination,
          .advice = "Run this command again when the ensemble serves."});
     return;
   }
-  report->Add({.severity = Severity::kWarning,
-               .code = "backups-missing",
-               .problem = absl::StrCat("the volume of the backups is empty or out of reach: nobody "
-                                       "holds the lock ",
-                                       base::Quoted(path)),
-               .advice = "If the pod that has this volume runs, read its log, and save a backup. "
-                         "Otherwise see docs/disaster-recovery.md, A lost node.",
-               .check = "backups"});
+  report->Add(
+      {.severity = Severity::kWarning,
+       .code = "backups-missing",
+       .problem = absl::StrCat("the volume or bucket of the backups is empty or out of reach: "
+                               "nobody holds the lock ",
+                               base::Quoted(path)),
+       .advice = "If the pod that watches the backups runs (pando-backups, or else pando-admin), "
+                 "read its log, and save a backup. Otherwise see docs/disaster-recovery.md, A lost "
+                 "node.",
+       .check = "backups"});
 }
 
 }  // namespace pando::cli::doctor

@@ -1,6 +1,6 @@
 // The servers know that a backup was saved, but not whether it still exists. So a process that can
-// see the backups' volume holds a lock for as long as the volume has a backup. The lock is released
-// when that process ends, and thus also when the volume's machine is lost.
+// see the backups' volume or bucket holds a lock for as long as it finds a backup there. The lock
+// is released when that process ends, and thus also when the volume's machine is lost.
 #ifndef PANDO_CLIENTS_CLI_DOCTOR_BACKUP_LOCK_H_
 #define PANDO_CLIENTS_CLI_DOCTOR_BACKUP_LOCK_H_
 

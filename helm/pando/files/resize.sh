@@ -6,6 +6,7 @@
 #   REPLICAS, POD_PREFIX, POD_DOMAIN   server N is at $POD_PREFIX$N.$POD_DOMAIN
 #   KNOWN_HOST                         a name that always exists
 #   ALLOW_UNAVAILABLE                  `true`: continue although a server is down, or none can be asked
+#   ONE_SERVER_PER_NODE                `true`: after the change, no pod starts on the node of another server
 #   PANDO_ENDPOINTS                    the servers that stay
 # Only if the ensemble was founded outside of the release:
 #   FIRST_ID                           the id of the release's first server
@@ -74,7 +75,23 @@ retry() {
   "$@"
 }
 
+# If two servers share a node, their volumes may keep them there, and one of them could then never start again.
+check_placement() {
+  ports=$(for id in $(seq "$first" "$last"); do printf '%s,' "$POD_PREFIX$id.$POD_DOMAIN:7402"; done)
+  machines=$(pando doctor --only placement -o json --http "${ports%,}" 2>/dev/null | grep -o '"machine":"[^"]*"' | cut -d '"' -f 4 | sed 's/^$/?/')
+  shared=$(echo "$machines" | grep -vxF '?' | sort | uniq -d | head -n 1)
+  if [ -n "$shared" ]; then
+    fail "oneServerPerNode could leave a pod pending, because two servers share the node $shared." \
+      "Move one of them first (docs/kubernetes.md, Placement). Nothing was changed."
+  fi
+  if [ "$ALLOW_UNAVAILABLE" != true ] && echo "${machines:-?}" | grep -qxF '?'; then
+    fail "oneServerPerNode could leave a pod pending, because the servers do not name their nodes." \
+      "If their chart or image is older than 0.6.0, upgrade without that value first. Otherwise see 'pando doctor'. Nothing was changed."
+  fi
+}
+
 check_restart() {
+  if [ "${ONE_SERVER_PER_NODE:-}" = true ]; then check_placement; fi
   if [ "$ALLOW_UNAVAILABLE" != true ] && ! retry for_release check-restart; then
     fail "this change may restart servers. Set resize.allowUnavailable=true to go on anyway. Nothing was changed."
   fi

@@ -14,21 +14,6 @@
 {{ toJson $running }}
 {{- end -}}
 
-{{/* Refuses oneServerPerNode while two servers share a node. Their volumes may keep them there, so one could never restart. */}}
-{{- define "pando.placementGuard" -}}
-{{- $first := include "pando.firstId" . | int -}}
-{{- $serverOn := dict -}}
-{{- range $id := untilStep $first (int (add $first .Values.replicas)) 1 -}}
-{{- $pod := printf "%s-%d" (include "pando.fullname" $) $id -}}
-{{- with $node := dig "spec" "nodeName" "" (lookup "v1" "Pod" $.Release.Namespace $pod) -}}
-{{- with get $serverOn $node -}}
-{{- fail (printf "oneServerPerNode could leave a pod pending, because %s and %s share the node %s: move one of them first (docs/kubernetes.md, Placement)" . $pod $node) -}}
-{{- end -}}
-{{- $_ := set $serverOn $node $pod -}}
-{{- end -}}
-{{- end -}}
-{{- end -}}
-
 {{/* Rules that the schema cannot express. They are checked before any hook runs. Each message says what to do. */}}
 {{- define "pando.guards" -}}
 {{- if and (lt (int .Values.replicas) (int .Values.initialReplicas)) (not (include "pando.joins" .)) -}}
@@ -89,7 +74,6 @@
 {{- if ne $running.metadata.name (include "pando.fullname" .) -}}
 {{- fail (printf "the StatefulSet %s cannot become %s, which would start on empty volumes: keep nameOverride and fullnameOverride as they were" $running.metadata.name (include "pando.fullname" .)) -}}
 {{- end -}}
-{{- if .Values.oneServerPerNode }}{{ include "pando.placementGuard" . }}{{ end -}}
 {{- $formed := get ($running.metadata.annotations | default dict) "pando/initial-replicas" -}}
 {{- if and $formed (gt (int .Values.initialReplicas) (int $formed)) -}}
 {{- fail (printf "initialReplicas was %v when the ensemble was formed and cannot become %v: raise replicas alone, and the new servers join" $formed .Values.initialReplicas) -}}

@@ -1,6 +1,9 @@
 {{- if and (include "pando.enabled" .) (.Values.init).enabled -}}
 {{- $name := include "pando.fullname" . -}}
-{{- $holder := include "pando.backupHolder" . -}}
+{{- /* While TLS is optional, the pod for a bucket would connect without it, and so hold up the adoption. */ -}}
+{{- $hasBucket := and .Values.backup.enabled .Values.backup.url (not .Values.tls.optional) -}}
+{{- $holder := $hasBucket | empty | ternary (include "pando.backupHolder" .) "backups" -}}
+{{- $lock := dict "name" "PANDO_BACKUP_LOCK" "value" "/zookeeper/backup-volume" -}}
 {{- /* These tolerations replace the pod of a lost node at once. By default, Kubernetes waits five minutes. */ -}}
 {{- $impatient := list -}}
 {{- range list "unreachable" "not-ready" -}}
@@ -11,7 +14,7 @@
 {{- if eq $component "admin" }}
 # The administrator runs `pando` in this idle pod. No other pod has the key of the CA.
 {{- else }}
-# This idle pod has the volume of the backups, for `pando restore` and `pando doctor`. It cannot run without that volume's node or zone.
+# This idle pod watches the backups for `pando doctor`. If they are on a volume, it also serves `pando restore`, and needs that volume's node or zone.
 {{- end }}
 apiVersion: apps/v1
 kind: Deployment
@@ -35,6 +38,12 @@ spec:
       {{- include "pando.selectorLabels" $ | nindent 6 }}
       app.kubernetes.io/component: {{ $component }}
   template:
+    {{- if and $hasBucket (eq $component $holder) }}
+    {{- $pod := include "pando.backupPod" (merge (dict "component" $component "script" ($.Files.Get "files/hold-backup-lock.sh") "env" (list $lock)
+        "endpoint" (include "pando.stayingEndpoints" $) "tolerations" $impatient) (pick $ "Values" "Release" "Chart" "Files")) | fromYaml }}
+    {{- mergeOverwrite $pod (dict "metadata" (dict "annotations" (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true"))
+        "spec" (dict "restartPolicy" "Always" "terminationGracePeriodSeconds" 1)) | toYaml | nindent 4 }}
+    {{- else }}
     metadata:
       labels: {{- include "pando.podLabels" (list $ $component) | nindent 8 }}
       annotations:
@@ -58,7 +67,7 @@ spec:
             - name: PANDO_PROFILE
               value: /etc/pando/ensemble/admin.profile
             {{- if $holder }}
-            - {name: PANDO_BACKUP_LOCK, value: /zookeeper/backup-volume}
+            - {{ toJson $lock }}
             {{- end }}
             {{- if eq $component $holder }}
             - {name: BACKUPS, value: /var/lib/backup}
@@ -83,5 +92,6 @@ spec:
         {{- if eq $component $holder }}
         - {name: backup, persistentVolumeClaim: {claimName: {{ include "pando.backupClaim" $ | quote }}}}
         {{- end }}
+    {{- end }}
 {{- end }}
 {{- end }}

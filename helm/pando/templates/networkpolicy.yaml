@@ -37,9 +37,9 @@ spec:
         {{- if include "pando.addsZookeeperTlsPort" . }}
         - port: 7404
         {{- end }}
-    {{- with .Values.networkPolicy.metrics }}
-    - from: {{- toYaml . | nindent 8 }}
+    # Scrapers, and `pando doctor` in the pods of this release.
+    {{- $own := dict "podSelector" (dict "matchLabels" (include "pando.selectorLabels" . | fromYaml)) }}
+    - from: {{- prepend (.Values.networkPolicy.metrics | default list) $own | toYaml | nindent 8 }}
       ports:
         - port: http
-    {{- end }}
 {{- end }}

@@ -38,6 +38,8 @@ spec:
               value: {{ $.Values.replicas | quote }}
             - name: ALLOW_UNAVAILABLE
               value: {{ $.Values.resize.allowUnavailable | quote }}
+            - name: ONE_SERVER_PER_NODE
+              value: {{ $.Values.oneServerPerNode | default false | quote }}
             {{- with include "pando.joinEnv" $ }}
             {{- . | nindent 12 }}
             # Kubernetes deletes the log of a job that has passed its deadline, so the job gives up earlier.
