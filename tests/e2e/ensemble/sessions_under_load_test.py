@@ -53,7 +53,9 @@ class Floods(LoadCase):
             for _ in range(count):
                 stream.send(operations=[{"set": {"path": "/busy", "data": VALUE}}])
                 (result,) = stream.read_until("results")
-                self.assertIn("set", result)
+                # A sanitizer makes the servers so slow that a write can miss their deadline.
+                is_late = result.get("error", {}).get("reason") == "REASON_TIMEOUT"
+                self.assertTrue("set" in result or (harness.SANITIZED and is_late), result)
 
     def flood(self, has_namespaces):
         ensemble = harness.Ensemble(self.folder, SMALL_TREE, *TIMING)
