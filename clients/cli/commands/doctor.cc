@@ -103,7 +103,7 @@ void AddDoctor(CommandLine* line) {
                     "Use no TLS on the HTTP ports, for servers with --http-tls off");
   FromVariable(command->add_option("--backup-lock", arguments->backup_lock,
                                    "Warn unless this lock is held. The Helm chart holds one while "
-                                   "its volume has a backup"),
+                                   "its volume or bucket has a backup"),
                "PANDO_BACKUP_LOCK")
       ->type_name("NAME");
   command->add_option("--top", arguments->top, "Length of each list (default 5)")
