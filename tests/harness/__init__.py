@@ -16,7 +16,7 @@
 
 from .pando import PANDO, PANDOD, Ensemble, Server, TestCase, Watcher, bench, bench_command, help_of
 from .proxies import SilentListener
-from .runner import main, scratch_folder, smoke, timed
+from .runner import floods, main, scratch_folder, smoke, timed
 from .system import (BIN, ROOT, SANITIZED, clean_environment, free_base_port, free_ports, hold_port,
                      resident_bytes)
 from .waiting import (BEYOND_DEADLINE_S, BOUNDS_APPLY, DEADLINE_S, Lines, poll, takes_at_most,
@@ -25,7 +25,7 @@ from .waiting import (BEYOND_DEADLINE_S, BOUNDS_APPLY, DEADLINE_S, Lines, poll, 
 __all__ = [
     "BEYOND_DEADLINE_S", "BIN", "BOUNDS_APPLY", "DEADLINE_S", "PANDO", "PANDOD", "ROOT",
     "SANITIZED", "Ensemble", "Lines", "Server", "SilentListener", "TestCase", "Watcher", "bench",
-    "bench_command", "clean_environment", "free_base_port", "free_ports", "help_of", "hold_port",
-    "main", "poll", "resident_bytes", "scratch_folder", "smoke", "takes_at_most", "timed",
-    "wait_until",
+    "bench_command", "clean_environment", "floods", "free_base_port", "free_ports", "help_of",
+    "hold_port", "main", "poll", "resident_bytes", "scratch_folder", "smoke", "takes_at_most",
+    "timed", "wait_until",
 ]

@@ -28,6 +28,12 @@ def timed(test):
     return test
 
 
+def floods(test):
+    """Marks a test, or a class of tests, in which three servers get a flood of large values."""
+    reason = "with TSan, the queued values take longer to commit than a request may wait"
+    return unittest.skipIf(os.environ.get("SANITIZER", "").startswith("tsan"), reason)(test)
+
+
 def copy_logs(folder, kept):
     """Replaces the folder `kept` by one with the logs below `folder`, and returns the copies."""
     copies = []

@@ -30,9 +30,6 @@ TIMING = () if BOUNDS_APPLY else ("--election-timeout=3s",)
 SEED = int(os.environ.get("SEED", "1"))
 ROUNDS = int(os.environ.get("ROUNDS", "3"))
 NODES, CHILDREN = 70, 1_400
-# A reader answers no pings until all have connected, so the server closes its connection after
-# 40 s. With a sanitizer, 400 readers can take longer than that to connect.
-READERS = 100 if harness.SANITIZED else 400
 VALUE_BYTES = 900_000
 STALLED = 'pando_limit_hits_total{limit="stalled-client"}'
 REPLIES = 'pando_client_memory_bytes{use="replies"}'
@@ -138,6 +135,7 @@ class OneServer(HerdCase):
         self.assertIn("has not read its replies", server.log())
 
 
+@harness.floods
 class Mixed(HerdCase):
     def enforce_limit(self, server):
         try:
@@ -191,7 +189,7 @@ class Mixed(HerdCase):
         rng, go, hurry = self.rng, Start(), threading.Event()
         stalled = [self.stall(server, rng.randrange(NODES)) for _ in range(rng.randrange(10))]
         work = [(rng.choice((self.read_over_zookeeper, self.read_over_grpc)), server,
-                 rng.random() < 0.5, rng.choice(paths)) for _ in range(READERS)]
+                 rng.random() < 0.5, rng.choice(paths)) for _ in range(400)]
         work += [(self.write, server, random.Random(rng.random())) for _ in range(40)]
         work += [(self.reconnect, server)] * 10
         with ThreadPoolExecutor(len(work) + 2) as threads:

@@ -41,6 +41,7 @@ class LoadCase(harness.TestCase):
         target.pando("namespace", "grant", path, "ip:127.0.0.1", "write")
 
 
+@harness.floods
 class Floods(LoadCase):
     def flood_over_zookeeper(self, server, count):
         client = self.connect(server)
@@ -53,9 +54,7 @@ class Floods(LoadCase):
             for _ in range(count):
                 stream.send(operations=[{"set": {"path": "/busy", "data": VALUE}}])
                 (result,) = stream.read_until("results")
-                # A sanitizer makes the servers so slow that a write can miss their deadline.
-                is_late = result.get("error", {}).get("reason") == "REASON_TIMEOUT"
-                self.assertTrue("set" in result or (harness.SANITIZED and is_late), result)
+                self.assertIn("set", result)
 
     def flood(self, has_namespaces):
         ensemble = harness.Ensemble(self.folder, SMALL_TREE, *TIMING)
