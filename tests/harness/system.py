@@ -5,6 +5,7 @@ import contextlib
 import os
 import pathlib
 import socket
+import time
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 BIN = pathlib.Path(os.environ.get("PANDO_BIN", ROOT / "build" / "release" / "bin"))
@@ -21,19 +22,25 @@ def clean_environment():
             if not name.startswith("PANDO_") or name == "PANDO_WAL_SEGMENT_BYTES"}
 
 
-def hold_port(port=0):
-    """Reserves the port, or any free one for 0, until this process ends, and returns it.
+def _hold_ports(count):
+    """Reserves `count` consecutive ports until this process ends, and returns the first. If one of
+    them is taken, it reserves none and raises an error.
 
-    Its socket is bound but does not listen, so that a server with SO_REUSEADDR can."""
-    holder = socket.socket()
-    try:
-        holder.bind(("127.0.0.1", port))
-    except (OSError, OverflowError):
-        holder.close()
-        raise
-    holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    atexit.register(holder.close)
-    return holder.getsockname()[1]
+    Each socket is bound but does not listen, so that a server with SO_REUSEADDR can."""
+    with contextlib.ExitStack() as holders:
+        first = 0
+        for offset in range(count):
+            holder = holders.enter_context(socket.socket())
+            holder.bind(("127.0.0.1", first + offset))
+            holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            first = first or holder.getsockname()[1]
+        atexit.register(holders.pop_all().close)
+    return first
+
+
+def hold_port():
+    """Reserves a free port until this process ends, and returns it."""
+    return _hold_ports(1)
 
 
 def free_ports(count):
@@ -41,13 +48,12 @@ def free_ports(count):
 
 
 def free_base_port(count=4):
-    """Returns the first of `count` consecutive free ports."""
+    """Returns the first of `count` consecutive free ports. After a test with thousands of
+    connections, there may be none for up to a minute."""
     while True:
-        base = hold_port()
         with contextlib.suppress(OSError, OverflowError):
-            for port in range(base + 1, base + count):
-                hold_port(port)
-            return base
+            return _hold_ports(count)
+        time.sleep(0.001)
 
 
 def resident_bytes(pid, of="VmRSS"):
