@@ -383,7 +383,7 @@ class Planner {
     } else if (visit.is_kept) {
       step.action = "keep";
       step.reason =
-          plan_.taken_back ? "another client has written it" : "it has been created again since";
+          plan_.taken_back ? "it has been written again since" : "it has been created again since";
     }
     if (!visit.obstacle.empty()) {
       step.action = "fail";
