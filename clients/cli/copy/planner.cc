@@ -117,6 +117,10 @@ class Planner {
       if (Absolute(visit.path) == "/") source->data = target->data;
       // A file is written even if its node has the same data, because watchers may wait for that.
       if (source->data && Absolute(visit.path) != "/") target->data.reset();
+      if (source->data && target->unreadable && plan_.warnings.empty()) {
+        plan_.warnings.push_back("only a client that may read " + Absolute(visit.path) +
+                                 " can take this back");
+      }
       // An unreadable or ephemeral node is planned as missing. The writer then finds that it
       // exists, and overwrites it with the file. A folder has no data, so it leaves such a node
       // alone.

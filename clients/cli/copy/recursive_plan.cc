@@ -69,6 +69,10 @@ class RecursivePlanner {
   const std::string& hidden_hashes() const { return hidden_hashes_; }
   // Returns the number of nodes that seem to have the new ACL already, but hide their hashes.
   int64_t alike() const { return alike_; }
+  // Returns true if the new ACL is valid, and would not let this client change it again.
+  bool drops_own_admin() const {
+    return !wanted_.empty() && !acl::Allows(wanted_, model::kAdmin, caller_.identities());
+  }
 
  private:
   // Only the first obstacle is kept.
@@ -266,6 +270,9 @@ absl::Status ForecastTakeBack(Connection* connection, const RecursivePlanner& pl
   } else if (deletes && !planner.hidden_hashes().empty()) {
     plan->warnings.push_back("only a client with ADMIN permission can bring back " +
                              planner.hidden_hashes());
+  } else if (planner.drops_own_admin()) {
+    plan->warnings.emplace_back(
+        "only a client with ADMIN permission in the new ACL, or the superuser, can take this back");
   }
   return absl::OkStatus();
 }

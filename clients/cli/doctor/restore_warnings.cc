@@ -37,6 +37,8 @@ struct RulesOfBackup {
   model::Withdrawals withdrawals;
   uint64_t machine_version = 0;
   setup::Settings settings;  // empty: the backup has no record of them
+  // The command line of 0.5.0 records no settings, so its backups have those of an earlier backup.
+  int64_t settings_time_ms = 0;
 };
 
 absl::StatusOr<RulesOfBackup> ReadRulesOfBackup(const BackupSource& backup) {
@@ -61,6 +63,7 @@ absl::StatusOr<RulesOfBackup> ReadRulesOfBackup(const BackupSource& backup) {
       rules.withdrawals =
           codec::DecodeWithdrawals(node.data.value_or("")).value_or(model::Withdrawals());
     } else if (key == settings_key && codec::DecodeNode(value, &node)) {
+      rules.settings_time_ms = node.mtime.ms;
       const Json all = Json::parse(node.data.value_or(""), nullptr, /*allow_exceptions=*/false);
       for (const auto& one : all.items()) {
         if (one.value().is_string()) rules.settings[one.key()] = one.value();
@@ -105,7 +108,8 @@ bool WithdrawsCaOfServer(const model::Withdrawals& all, const v1::DescribeServer
 
 // Both sets of settings are rewritten for the same host, so that addresses are compared only by
 // their ports.
-std::string WarnOfOtherSettings(const setup::Settings& saved, const Descriptions& servers) {
+std::string WarnOfOtherSettings(const RulesOfBackup& rules, const Descriptions& servers) {
+  const setup::Settings& saved = rules.settings;
   std::set<std::string> lines;
   for (const auto& [id, server] : servers) {
     if (saved.empty() || server.settings().empty()) continue;
@@ -120,8 +124,8 @@ std::string WarnOfOtherSettings(const setup::Settings& saved, const Descriptions
     for (const auto& added : now) lines.insert(base::Printable(added.first) + " was not set");
   }
   if (lines.empty()) return "";
-  return "- A server has OTHER SETTINGS than when the backup was saved. At that time:\n    " +
-         absl::StrJoin(lines, "\n    ") + "\n";
+  return "- A server has OTHER SETTINGS than those in the backup, which were recorded at " +
+         TimeText(rules.settings_time_ms) + ":\n    " + absl::StrJoin(lines, "\n    ") + "\n";
 }
 
 // Warns of another founding with a related cluster id. The plan's text reports an unrelated id.
@@ -174,8 +178,7 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const st
     Connection to_server(OptionsForAnyServer(connection, server));
     servers[id] = AskDescription(&to_server).value_or(v1::DescribeServerResponse());
   }
-  std::string text =
-      WarnOfOtherFounding(target, backup) + WarnOfOtherSettings(rules->settings, servers);
+  std::string text = WarnOfOtherFounding(target, backup) + WarnOfOtherSettings(*rules, servers);
   if (rules->has_open_root && !(root.ok() && LetsEveryoneWrite(*root))) {
     text +=
         "- The backup's root is OPEN: every client that connects can then change it. To close it, "

@@ -87,7 +87,7 @@ class Settings(HostsCase):
         self.install()
         for backup in "last.backup", "nightly":
             said = self.admin("restore", backup, status=REFUSED)
-            self.assertIn("OTHER SETTINGS", said)
+            self.assertRegex(said, r"OTHER SETTINGS .* recorded at \d{4}-")
             self.assertEqual(re.findall("(?m)^ +(.* = .*)", said), ["max-value-bytes = 1KiB"])
 
     def test_a_restore_names_a_removed_setting_that_an_old_copy_has_brought_back(self):

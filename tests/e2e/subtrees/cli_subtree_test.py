@@ -94,7 +94,10 @@ class Subtrees(harness.TestCase):
         process = self.popen([harness.PANDO, *words, "--timeout", "60s"],
                              stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                              env=self.pandod.environment())
-        self.assertIn("not atomic", process.stderr.readline())
+        said = process.stderr.readline()
+        if "only a client with ADMIN" in said:
+            said = process.stderr.readline()
+        self.assertIn("not atomic", said)
         process.send_signal(signal.SIGSTOP)
         meanwhile()
         process.send_signal(signal.SIGCONT)

@@ -155,6 +155,26 @@ class Sessions(UndoCase):
                                 "/replaced": "world:anyone:cdrwa"})
         self.assertEqual(self.out("get", f"{self.top}/written"), "later")
 
+    def test_a_command_says_so_if_its_caller_cannot_take_it_back(self):
+        self.create("/hidden")
+        (self.folder / "files").mkdir()
+        (self.folder / "files/hidden").write_text("imported")
+        said = self.pandod.pando("acl", "set", "-R", self.top, "world:anyone:cdrwa").stderr
+        self.assertNotIn("warning", said)
+        said = self.pandod.pando("acl", "set", "-R", f"{self.top}/hidden", "world:anyone:w").stderr
+        self.assertIn("only a client with ADMIN", said)
+        said = self.pandod.pando("import", self.folder / "files", self.top).stderr
+        self.assertIn(f"only a client that may read {self.top}/hidden", said)
+
+    def test_a_copy_that_has_changed_only_an_acl_is_taken_back_beside_later_data(self):
+        self.run_all("create -p @/from same", "create @/to same",
+                     "acl set @/from ip:127.0.0.1:cdrwa")
+        said = self.pandod.pando("cp", f"{self.top}/from", f"{self.top}/to").stderr
+        self.run_all("set @/to later")
+        self.take_back(said)
+        self.assertEqual(self.out("acl", "get", f"{self.top}/to").strip(), "world:anyone:cdrwa")
+        self.assertEqual(self.out("get", f"{self.top}/to"), "later")
+
     def test_an_import_overwrites_what_a_copy_would_not(self):
         folder = self.folder / "files"
         folder.mkdir()
