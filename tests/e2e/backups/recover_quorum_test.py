@@ -99,6 +99,25 @@ class LostMajority(RecoveryCase):
                                self.folder / "old")
         self.assertEqual(json.loads(saved.stdout)["cluster_id"], old)
 
+    def test_an_empty_server_at_a_new_address_is_no_proof_that_the_old_one_is_lost(self):
+        ensemble = self.filled(self.ensemble())
+        survivor, *down = ensemble.servers.values()
+        for server in down:
+            server.kill()
+        self.refuses(survivor, "add --lost 2,3", "--yes")
+        for server in down:
+            namesake = ensemble.make(server.id, f"--join=127.0.0.1:{survivor.ports[1]}",
+                                     data_dir=self.folder / f"namesake-{server.id}")
+            self.addCleanup(namesake.close)
+            namesake.spawn()
+            harness.wait_until(lambda new=namesake: "waits for a server" in new.log(), "a call")
+        self.refuses(survivor, "add --lost 2,3", "--yes")
+
+        done = self.recover(survivor, PATIENT, "--lost=2,3")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        namesake.wait_ready()
+        self.assertEqual(namesake.pando("get", "/kept").stdout, "data")
+
     def test_the_newest_of_two_survivors_goes_on(self):
         ensemble = self.filled(self.ensemble(count=5))
         older, newer, *lost = ensemble.servers.values()
