@@ -19,6 +19,14 @@
 #include "pando/client/options.h"
 
 namespace pando::client {
+namespace internal {
+
+// Waits like condition_variable::wait_until, and returns false at the deadline. It is compiled into
+// the library, because with some builds of GCC a program's own timed waits follow the wall clock.
+bool WaitUntil(std::condition_variable& changed, std::unique_lock<std::mutex>& lock,
+               std::chrono::steady_clock::time_point deadline);
+
+}  // namespace internal
 
 template <class T>
 class Feed {
@@ -44,8 +52,10 @@ class Feed {
       changed_.notify_all();
     });
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, std::min(timeout, kTimeoutMax),
-                      [&] { return Ready() || stop.stop_requested(); });
+    const auto deadline = std::chrono::steady_clock::now() + std::clamp(timeout, {}, kTimeoutMax);
+    while (!Ready() && !stop.stop_requested()) {
+      if (!internal::WaitUntil(changed_, lock, deadline)) break;
+    }
     if (stop.stop_requested()) return absl::CancelledError("the wait was cancelled");
     if (!Ready()) return absl::DeadlineExceededError("nothing has come yet");
     return TakeFirst();
