@@ -22,7 +22,12 @@ const (
 	// before it is abandoned.
 	noLeaderPause = 200 * time.Millisecond
 	noLeaderMax   = time.Second
+	// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
+	// than the one that answers the heartbeats.
+	watchSilenceMax = 30 * time.Second
 )
+
+var errWatchesSilent = errors.New("the stream of the watches is silent")
 
 // link is the connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
 // WatchMany stream. It ends when the first of them fails. The session then connects to the next
@@ -213,18 +218,22 @@ func (l *link) watch() error {
 			return err
 		}
 		first.Header = l.session.header()
-		if err := l.watchMany(first); callFailure(err).Reason != Unimplemented {
+		switch err := l.watchMany(first); {
+		case errors.Is(err, errWatchesSilent):
+			watches.disconnected()
+		case callFailure(err).Reason == Unimplemented:
+			watches.refused(serverTooOld("watches"))
+		default:
 			return err
 		}
-		watches.refused(serverTooOld("watches"))
 	}
 }
 
 func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 	var sender sync.WaitGroup
 	defer sender.Wait()
-	ctx, cancel := context.WithCancel(l.ctx)
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(l.ctx)
+	defer cancel(nil)
 	stream, err := l.tree.WatchMany(l.sign(ctx))
 	if err != nil {
 		return err
@@ -235,11 +244,17 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 			request, _ = l.session.watches.next(ctx)
 		}
 	})
+	silence := time.AfterFunc(watchSilenceMax, func() { cancel(errWatchesSilent) })
+	defer silence.Stop()
 	for {
 		response, err := stream.Recv()
+		if errors.Is(context.Cause(ctx), errWatchesSilent) {
+			return errWatchesSilent
+		}
 		if err != nil {
 			return wentAway(err)
 		}
+		silence.Reset(watchSilenceMax)
 		l.session.heard(response.Header)
 		l.session.watches.take(response)
 		for _, ended := range response.Ended {

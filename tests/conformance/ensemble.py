@@ -35,6 +35,8 @@ are those of PANDO_BIN (build/release/bin).
                          streams to a follower and all other calls to the other follower
   balancer rootless      {"endpoint": ...}      HAProxy, which hides roots and the rpc GetRoot: the
                          ensemble answers like servers that are older than roots
+  balancer fragile       {"endpoint": ...}      HAProxy, for which `silence` stops the first watch
+                         stream and no other call
   nginx                  {"endpoint": ...}      nginx, which sends each call to the next server
   sluggish ID SECONDS    {"endpoint": ...}      a TCP proxy that holds up each new connection
   forgetful              {"endpoint": ..., "direct": ...}   a server of another ensemble that keeps
@@ -234,11 +236,17 @@ class Commands:
         # Each list starts at another server, so that a client's first streams are apart, too.
         turns = [servers[i:] + servers[:i] for i in range(3)]
         ways = {"each": turns, "apart": [turn[:1] for turn in turns], "rootless": [servers[:1]] * 3}
+        if how == "fragile":
+            front = self._front_for(leader)
+            ways[how] = [servers[:1], [front, leader.endpoint], servers[:1]]
         pipelines, watches, others = ways[how]
-        self._others.append(reverse_proxies.HaProxy(
+        proxy = reverse_proxies.HaProxy(
             self._folder, pipelines=pipelines, watches=watches, others=others,
-            hides_roots=how == "rootless", preexec_fn=die_with_parent))
-        return {"endpoint": self._others[-1].endpoint}
+            hides_roots=how == "rootless", preexec_fn=die_with_parent)
+        self._others.append(proxy)
+        if how == "fragile":
+            self._fronts[proxy.endpoint] = self._fronts.pop(front)
+        return {"endpoint": proxy.endpoint}
 
     def nginx(self):
         endpoints = [server.endpoint for server in self._ensemble.servers.values()]

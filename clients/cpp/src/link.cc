@@ -1,8 +1,17 @@
 #include "link.h"
 
+#include <chrono>
 #include <utility>
 
 namespace pando::client {
+namespace {
+
+// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
+// than the one that answers the heartbeats.
+constexpr std::chrono::seconds kWatchSilenceMax{30};
+
+}  // namespace
+
 Link::Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
            Watches* watches, Handlers handlers)
     : channel_(std::move(channel)),
@@ -49,6 +58,7 @@ void Link::Fail(absl::Status why) {
   if (beat_) beat_->Cancel();
   if (watch_) watch_->Cancel();
   reopen_.Cancel();
+  silence_.Cancel();
   watches_->Disconnected();
   held_.clear();
   handlers_.ended(std::move(why));
@@ -72,6 +82,7 @@ void Link::SendWatches() {
     watch_ = std::make_shared<WatchStream>(
         loop_, WatchStream::Handlers{.message =
                                          [this](v1::WatchManyResponse message) {
+                                           LimitSilence();
                                            // A read after an event sees its change, on any server.
                                            lease_->OnResponseHeader(message.header());
                                            for (const v1::WatchEnded& end : message.ended()) {
@@ -83,6 +94,7 @@ void Link::SendWatches() {
                                      .end = [this](absl::Status why) { WatchEnded(why); },
                                      .writable = [this] { SendWatches(); }});
     watch_greeted_ = false;
+    LimitSilence();
     lease_->Sign(watch_->context());
     watch_->Start(
         v1::TreeService::Stub(channel_).PrepareAsyncWatchMany(watch_->context(), loop_->queue()));
@@ -94,17 +106,23 @@ void Link::SendWatches() {
   watch_->Write(*request);
 }
 
+void Link::LimitSilence() {
+  silence_ = loop_->After(kWatchSilenceMax, [this] { ReopenWatch(); });
+}
+
+void Link::ReopenWatch() {
+  std::exchange(watch_, nullptr)->Cancel();
+  watch_paused_ = true;
+  watches_->Disconnected();
+  reopen_ = loop_->After(kReopenPause, [this] {
+    watch_paused_ = false;
+    SendWatches();
+  });
+}
+
 void Link::WatchEnded(const absl::Status& why) {
-  if (ShouldReopen(why)) {
-    watch_ = nullptr;
-    watch_paused_ = true;
-    watches_->Disconnected();
-    reopen_ = loop_->After(kReopenPause, [this] {
-      watch_paused_ = false;
-      SendWatches();
-    });
-    return;
-  }
+  silence_.Cancel();
+  if (ShouldReopen(why)) return ReopenWatch();
   if (ReasonOf(why) != Reason::kUnimplemented) return Fail(StreamError(why));
   watch_ = nullptr;
   watches_->End(

@@ -75,6 +75,8 @@ class Link final {
   };
 
   void SendWatches();
+  void LimitSilence();
+  void ReopenWatch();
   void WatchEnded(const absl::Status& why);
 
   const std::shared_ptr<grpc::Channel> channel_;
@@ -87,6 +89,7 @@ class Link final {
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
   Loop::Timer reopen_;
+  Loop::Timer silence_;
   std::deque<Held> held_;
   bool watch_paused_ = false;   // until reopen_ fires
   bool watch_greeted_ = false;  // its first message was sent

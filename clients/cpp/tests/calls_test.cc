@@ -145,5 +145,16 @@ TEST_F(Calls, BalancingProxy) {
   }
 }
 
+TEST_F(Calls, SilentWatchStream) {
+  const std::string proxy = AskEndpoint("balancer fragile");
+  const auto session = Connect({.endpoints = {proxy}, .session_timeout = seconds(60)});
+  const auto events = session->Events();
+  const auto watch = Must(session->Watch({WatchNode(root_)}));
+  Ask("silence " + proxy);
+  const int64_t version = Must(Connect()->Set(SetOf(root_))).stat().version();
+  EXPECT_EQ(Must(watch->Next(seconds(60))).stat().version(), version);
+  EXPECT_FALSE(Until(events.get(), SessionEvent::kSuspended, seconds(0)));
+}
+
 }  // namespace
 }  // namespace pando::client

@@ -15,6 +15,10 @@ import { type Connection, type Method, REOPEN_PAUSE_MS, Stream, shouldReopen } f
 import { abortable, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
+// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
+// than the one that answers the heartbeats.
+const WATCH_SILENCE_MAX_MS = 30_000;
+
 interface Held {
   header: ResponseHeader | undefined;
   told: () => void;
@@ -40,6 +44,8 @@ export class Link {
   #watch: Stream<WatchManyRequest, WatchManyResponse> | undefined;
   /** Set during the pause before the next WatchMany stream. */
   #reopen: NodeJS.Timeout | undefined;
+  /** Fires when the WatchMany stream has been silent for too long. */
+  #silence: NodeJS.Timeout | undefined;
   #denied: (() => void) | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
@@ -135,6 +141,7 @@ export class Link {
     this.#beat?.cancel();
     this.#watch?.cancel();
     clearTimeout(this.#reopen);
+    clearTimeout(this.#silence);
     this.#watches.disconnected();
     for (const held of this.#held.clear()) {
       held.lost(why);
@@ -193,11 +200,23 @@ export class Link {
     }
   }
 
+  #reopenWatch(): void {
+    this.#watch?.cancel();
+    this.#watch = undefined;
+    this.#reopen = setTimeout(() => {
+      this.#reopen = undefined;
+      this.wake();
+    }, REOPEN_PAUSE_MS);
+    this.#watches.disconnected();
+  }
+
   #openWatch(): Stream<WatchManyRequest, WatchManyResponse> {
+    this.#silence = setTimeout(() => this.#reopenWatch(), WATCH_SILENCE_MAX_MS);
     return new Stream(
       this.#connection,
       TreeServiceService.watchMany,
       (response) => {
+        this.#silence?.refresh();
         this.#lease.heard(response.header);
         this.#watches.take(response);
         for (const { error } of response.ended) {
@@ -205,13 +224,9 @@ export class Link {
         }
       },
       (error) => {
+        clearTimeout(this.#silence);
         if (shouldReopen(error)) {
-          this.#watch = undefined;
-          this.#reopen = setTimeout(() => {
-            this.#reopen = undefined;
-            this.wake();
-          }, REOPEN_PAUSE_MS);
-          this.#watches.disconnected();
+          this.#reopenWatch();
         } else if (error?.reason === "UNIMPLEMENTED") {
           this.#watch = undefined;
           this.#watches.end(outdated("the watches"));

@@ -185,7 +185,7 @@ export class Ensemble {
       | "roomy"
       | "http"
       | "nginx"
-      | `balancer${"" | " apart" | " rootless"}`,
+      | `balancer${"" | " apart" | " rootless" | " fragile"}`,
   ): Promise<string> {
     return (await this.#ask(kind)).endpoint;
   }

@@ -60,3 +60,14 @@ test("balancing_proxy", async () => {
     assert.equal(session.state, "CONNECTED");
   }
 });
+
+test("silent_watch_stream", async () => {
+  const proxy = await world.ensemble.other("balancer fragile");
+  const session = await world.connect(proxy, PATIENT);
+  const events = session.events();
+  const watch = await session.watch(node(world.root));
+  await world.ensemble.fault("silence", proxy);
+  await (await world.connect(undefined, PATIENT)).set(world.root, "missed");
+  assert.equal(`${(await watch.take(60_000))?.data}`, "missed");
+  assert.equal(events.length, 1); // It has never reconnected.
+});

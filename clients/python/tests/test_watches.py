@@ -71,3 +71,14 @@ def test_balancing_proxy(ensemble: Ensemble, connect: Connect, root: str, how: s
         with session.lock(f"{root}/lock", timeout=PATIENCE) as lock:
             assert lock.held
     assert session.state is pando.SessionEvent.CONNECTED
+
+
+def test_silent_watch_stream(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    proxy = ensemble.balancer("fragile")
+    session = connect(proxy, session_timeout=60)
+    events = session.events()
+    watch = session.watch(pando.watch_node(root))
+    ensemble.fault("silence", proxy)
+    connect().set(root, "missed")
+    assert watch.get(60).data == b"missed"
+    assert len(events) == 1  # It has never reconnected.

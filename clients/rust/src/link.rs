@@ -26,6 +26,9 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
+/// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
+/// than the one that answers the heartbeats.
+const WATCH_SILENCE_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) struct Link<'a> {
     life: &'a Life,
@@ -163,33 +166,40 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
             }
             pending().await // read_watches gets the error
         };
-        let Err(error) = select! {
+        let end = select! {
             never = send => never,
             end = read_watches(life, connection, stream) => end,
         };
-        if should_reopen(&error) {
-            life.watches.disconnected();
-            sleep(REOPEN_PAUSE).await;
-        } else if error.reason == Reason::Unimplemented {
-            life.watches.end_all(&Error::outdated("the watches"));
-        } else {
-            return Err(error);
+        match end {
+            Err(error) if error.reason == Reason::Unimplemented => {
+                life.watches.end_all(&Error::outdated("the watches"));
+            }
+            Err(error) if !should_reopen(&error) => return Err(error),
+            _ => {
+                life.watches.disconnected();
+                sleep(REOPEN_PAUSE).await;
+            }
         }
     }
 }
 
+/// Reads a WatchMany stream until it fails. Returns `Ok` if it has been silent for too long.
 async fn read_watches(
     life: &Life,
     connection: &Connection,
     requests: mpsc::Receiver<v1::WatchManyRequest>,
-) -> Result<std::convert::Infallible> {
-    let mut stream = tree(connection).watch_many(ReceiverStream::new(requests)).await?.into_inner();
-    loop {
-        let response = next(&mut stream).await?;
+) -> Result<()> {
+    let mut client = tree(connection);
+    let call = client.watch_many(ReceiverStream::new(requests));
+    let Ok(opened) = timeout(WATCH_SILENCE_MAX, call).await else { return Ok(()) };
+    let mut stream = opened?.into_inner();
+    while let Ok(response) = timeout(WATCH_SILENCE_MAX, next(&mut stream)).await {
+        let response = response?;
         life.heard(response.header);
         for error in response.ended.iter().filter_map(|ended| ended.error.clone()) {
             life.heard_error(&error.into());
         }
         life.watches.take(response);
     }
+    Ok(())
 }

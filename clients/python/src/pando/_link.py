@@ -43,6 +43,9 @@ _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
 _STREAM_PAUSE = 0.02
+# A WatchMany is opened again after so many seconds of silence. Behind a proxy, its server may be
+# another than the one that answers the heartbeats.
+_WATCH_SILENCE_MAX = 30
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
 
@@ -286,7 +289,8 @@ class Link:
             writing = asyncio.create_task(self._write_watches(call, watches))
             try:
                 while True:
-                    response = await next_message(call)
+                    async with asyncio.timeout(_WATCH_SILENCE_MAX):
+                        response = await next_message(call)
                     self._lease.heard(response.header)
                     for ended in response.ended:
                         self._lease.refused(operation_error(ended.error))
@@ -295,6 +299,8 @@ class Link:
                 if error.code is not grpc.StatusCode.UNIMPLEMENTED:
                     raise
                 watches.fail_all(_upgrade_needed("the watches"))
+            except TimeoutError:
+                pass  # The watches continue on the next stream.
             finally:
                 watches.disconnected()
                 _end(call)

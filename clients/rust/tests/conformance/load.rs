@@ -6,6 +6,7 @@ use crate::world::{World, eventually};
 use pando::v1::{CreateRequest, GetRequest, SetRequest, WatchRequest};
 use pando::{Event, Options, watch_node};
 use tokio::task::JoinSet;
+use tokio::time::timeout;
 
 /// On a busy machine, the session stays on its server and no call times out.
 fn patient(options: Options) -> Options {
@@ -95,5 +96,23 @@ async fn balancing_proxy() {
         }
         assert_eq!(session.events().recv().await, Some(Event::Connected));
     }
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn silent_watch_stream() {
+    let mut world = World::new().await;
+    let proxy = world.endpoint("balancer fragile");
+    let session = world.connect(patient(Options::new([proxy.clone()]))).await;
+    let mut events = session.events();
+    assert_eq!(events.recv().await, Some(Event::Connected));
+    let mut watch = session.watch(watching(&world.root)).await.unwrap();
+    world.ask(&format!("silence {proxy}"));
+    let writer = world.connect(patient(world.options())).await;
+    let request = SetRequest { path: world.root.clone(), ..Default::default() };
+    let stat = writer.set(request).await.unwrap().stat;
+    let event = timeout(Duration::from_secs(60), watch.next()).await.expect("the watch is stuck");
+    assert_eq!(event.unwrap().unwrap().stat, stat);
+    assert!(timeout(Duration::ZERO, events.recv()).await.is_err(), "it has reconnected");
     world.end().await;
 }

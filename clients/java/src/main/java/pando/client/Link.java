@@ -29,6 +29,9 @@ import pando.v1.WatchManyResponse;
  */
 final class Link {
   static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
+  // A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
+  // than the one that answers the heartbeats.
+  private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
 
@@ -43,6 +46,7 @@ final class Link {
   private Pipeline pipeline;
   private Beat beat;
   private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
+  private Loop.Timer silence = () -> {};
 
   Link(
       ManagedChannel connection,
@@ -107,6 +111,7 @@ final class Link {
       if (watch == null) {
         watch = stream(TreeServiceGrpc.getWatchManyMethod(), this::watched, this::watchFailed);
         next.get().setHeader(lease.header());
+        limitSilence();
       }
       watch.send(next.get().build());
     }
@@ -133,6 +138,7 @@ final class Link {
     if (watch != null) {
       watch.cancel();
     }
+    silence.cancel();
     watches.disconnected();
     connection.shutdownNow();
     ended.complete(why);
@@ -244,12 +250,19 @@ final class Link {
 
   private void rewatch() {
     if (!ended.isDone()) {
+      watch.cancel();
       watch = null;
       watches.disconnected();
     }
   }
 
+  private void limitSilence() {
+    silence.cancel();
+    silence = loop.schedule(WATCH_SILENCE_MAX, this::rewatch);
+  }
+
   private void watched(WatchManyResponse response) {
+    limitSilence();
     lease.heard(response.getHeader());
     watches.take(response);
     response.getEndedList().forEach(watch -> noteError(PandoException.of(watch.getError())));
@@ -257,6 +270,7 @@ final class Link {
   }
 
   private void watchFailed(PandoException error) {
+    silence.cancel();
     if (error.reason().equals("UNIMPLEMENTED")) {
       watch = null;
       watches.end(PandoException.serverTooOld("watches"));
