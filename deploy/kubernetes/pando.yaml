@@ -242,7 +242,7 @@ spec:
               app.kubernetes.io/name: pando
               app.kubernetes.io/instance: "pando"
               app.kubernetes.io/component: server
-      # preStop takes up to 20 s, and pandod up to 10 s to stop.
+      # After stopDelaySeconds, preStop takes up to 20 s, and pandod up to 10 s to stop.
       terminationGracePeriodSeconds: 45
       securityContext:
         fsGroup: 65532

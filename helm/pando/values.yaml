@@ -164,6 +164,10 @@ resources:
   limits:
     memory: 2Gi
 
+# How long a server goes on serving after its pod is told to stop. This spaces out the restarts for clients that use the pods'
+# names (docs/kubernetes.md). Default: 20 with init.enabled, and otherwise 0.
+stopDelaySeconds: null
+
 # Never put two servers on one node: a pod waits until a node without a server can take it (docs/kubernetes.md).
 oneServerPerNode: false
 # Topology spread constraints. The chart adds the label selector of the servers. Each can also have maxSkew (default: 1),

@@ -81,6 +81,14 @@ class Init(unittest.TestCase):
         self.assertEqual(own, {"topologyKey": "kubernetes.io/hostname", "labelSelector": one(
             documents(render()), "StatefulSet")["spec"]["selector"]})
 
+    def test_only_the_values_of_init_delay_a_stop_by_default(self):
+        for values, seconds in (({}, 0), (INIT, 20), (INIT | {"stopDelaySeconds": 0}, 0),
+                                ({"stopDelaySeconds": 35}, 35)):
+            pod, _ = pod_of(one(documents(render(values)), "StatefulSet"))
+            script = pod["containers"][0]["lifecycle"]["preStop"]["exec"]["command"][-1]
+            self.assertEqual(script.startswith(f"sleep {seconds}\n"), seconds > 0, script)
+            self.assertEqual(pod["terminationGracePeriodSeconds"], 45 + seconds)
+
     def test_the_hook_checks_one_server_per_node_even_without_a_cluster(self):
         for is_on in (False, True):
             hook = one(documents(render({"oneServerPerNode": is_on})), "Job", "pando-resize-before")

@@ -46,6 +46,7 @@ EVERYTHING = {
              "superUsers": ["root", "ops/admin"], "required": True},
     "persistence": {"size": "50Gi", "storageClassName": "fast", "annotations": {"tier": "1"}},
     "oneServerPerNode": True,
+    "stopDelaySeconds": 30,
     "resources": {"requests": {"cpu": "2", "memory": "4Gi"},
                   "limits": {"memory": "8Gi"}},
     "affinity": {"nodeAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": {

@@ -55,7 +55,7 @@ class Init(unittest.TestCase):
         secrets = documents((folder / "secrets.yaml").read_text())
         values = yaml.safe_load((folder / "values.yaml").read_text())
         self.cluster.apply(secrets)
-        self.install(values)
+        self.install(values | {"stopDelaySeconds": 0})
         self.assertIsNone(self.apply("add-app", "shop"))
         return secrets
 

@@ -152,11 +152,23 @@ class FourCommands(Operator):
 
 
 class GoodDay(Operator):
+    def test_a_java_client_keeps_a_short_session_while_all_pods_get_new_addresses(self):
+        """Java keeps a name's address for 30 s, which is longer than this session's timeout."""
+        self.set_up()
+        files = self.secret("pando-app-shop")
+        files["shop.properties"] += b"shop.sessionTimeoutMs=15000\n"
+        shop = self.start_shop(files)
+        shop.ask("order before")
+        self.kubectl("rollout", "restart", "statefulset/pando")
+        self.wait_for_pods()
+        self.say("restart")
+        self.assertEqual(shop.ask("has-first-session"), "true", shop.log())
+
     def test_no_alert_fires_for_planned_work(self):
         self.set_up()
         prometheus = self.start_prometheus()
         # Five servers share the three nodes.
-        self.add_values({"oneServerPerNode": False})
+        self.add_values({"oneServerPerNode": False, "stopDelaySeconds": 0})
         self.upgrade({"podAnnotations": {"restarted": "once"}})
         self.say("restart")
         self.add_values_of("Add a server")

@@ -3,6 +3,7 @@
 import json
 import pathlib
 import shutil
+import time
 from collections.abc import Callable
 
 from harness import servers, wait_until
@@ -103,9 +104,12 @@ class Kubernetes(Reader, Deployment):
             self.type(f"kubectl -n pando exec zk-{number} -- "
                       + rehearsal.replace("/etc/zookeeper/conf", "/conf"))
         container = {"name": "zookeeper", "args": ["zkServer.sh", "start-foreground"]}
-        self.kubectl("patch", "statefulset/zk", "--patch",
-                     json.dumps({"spec": {"template": {"spec": {"containers": [container]}}}}))
-        self.kubectl("rollout", "status", "statefulset/zk", f"--timeout={READY_S}s")
+        for partition, pause_s in ((2, 60), (0, 0)):
+            self.kubectl("patch", "statefulset/zk", "--patch", json.dumps({"spec": {
+                "template": {"spec": {"containers": [container]}},
+                "updateStrategy": {"rollingUpdate": {"partition": partition}}}}))
+            self.kubectl("rollout", "status", "statefulset/zk", f"--timeout={READY_S}s")
+            time.sleep(pause_s)
         self.wait_in("zk-0", "pando health && pando member check-voters 3")
         self.kubectl("exec", "zk-0", "--", "pando", "finalize-move", "--auth-file",
                      "/data/pando/admin.auth")

@@ -22,9 +22,8 @@ public final class Shop {
   private final String registration;
 
   private Shop(String servers) throws Exception {
-    client =
-        CuratorFrameworkFactory.newClient(
-            servers, SESSION_TIMEOUT_MS, SESSION_TIMEOUT_MS, new RetryForever(200));
+    int timeoutMs = Integer.getInteger("shop.sessionTimeoutMs", SESSION_TIMEOUT_MS);
+    client = CuratorFrameworkFactory.newClient(servers, timeoutMs, timeoutMs, new RetryForever(200));
     client
         .getConnectionStateListenable()
         .addListener((source, state) -> connections.addAndGet(state.isConnected() ? 1 : 0));

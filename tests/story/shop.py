@@ -23,9 +23,11 @@ class Shop:
         for name, content in files.items():
             (folder / name).touch(0o600)
             (folder / name).write_bytes(content)
+        command = [*JAVA, "-Dorg.slf4j.simpleLogger.showDateTime=true", "-cp", classpath,
+                   str(SOURCE)]
         with open(folder / "log", "wb") as log:
             self.process = subprocess.Popen(
-                deployment.as_client(folder, [*JAVA, "-cp", classpath, str(SOURCE)]), cwd=folder,
+                deployment.as_client(folder, command), cwd=folder,
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
         self.answers = harness.Lines(self.process.stdout)
 
@@ -35,8 +37,13 @@ class Shop:
             answer = self.answers.next(PATIENCE_S)
         except (AssertionError, BrokenPipeError):
             answer = None
-        assert answer, f"no answer to {line}:\n{(self.folder / 'log').read_text()[-6000:]}"
+        assert answer, f"no answer to {line}:\n{self.log()}"
         return str(answer).strip()
+
+    def log(self) -> str:
+        """Returns the end of the log, without the frames of stack traces."""
+        lines = (self.folder / "log").read_text().splitlines(keepends=True)
+        return "".join(line for line in lines if not line.startswith("\tat "))[-12000:]
 
     def pando(self, *words: str) -> subprocess.CompletedProcess[str]:
         """Runs `pando` with the application's profile. The command may fail."""

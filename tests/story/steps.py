@@ -25,7 +25,8 @@ class Story:
     def assert_works(self, shop, step, keeps_session=True):
         self.orders.add(step)
         self.assertEqual(set(shop.ask(f"order {step}").split()), self.orders)
-        self.assertEqual(shop.ask("has-first-session") == "true", keeps_session, step)
+        self.assertEqual(shop.ask("has-first-session") == "true", keeps_session,
+                         f"{step}:\n{shop.log()}")
         # Curator replaces its connect string by the addresses in /zookeeper/config, if any.
         given = re.search("zookeeper.connect=(.*)", (shop.folder / "shop.properties").read_text())
         self.assertGreaterEqual(shop.ask("servers").count(","), given[1].count(","), step)

@@ -1,5 +1,9 @@
 {{- if include "pando.enabled" . -}}
 {{- include "pando.guards" . -}}
+{{- $stopDelay := .Values.stopDelaySeconds | int -}}
+{{- if and (kindIs "invalid" .Values.stopDelaySeconds) (.Values.init).enabled -}}
+{{- $stopDelay = 20 -}}
+{{- end -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -85,8 +89,8 @@ spec:
             matchLabels: {{- include "pando.serverLabels" $ | nindent 14 }}
         {{- end }}
       {{- end }}
-      # preStop takes up to 20 s, and pandod up to 10 s to stop.
-      terminationGracePeriodSeconds: 45
+      # After stopDelaySeconds, preStop takes up to 20 s, and pandod up to 10 s to stop.
+      terminationGracePeriodSeconds: {{ add 45 $stopDelay }}
       securityContext: {{- include "pando.podSecurityContext" . | nindent 8 }}
       {{- with .Values.initContainers }}
       initContainers: {{- toYaml . | nindent 8 }}
@@ -162,6 +166,9 @@ spec:
                   - /bin/sh
                   - -uc
                   - |
+                    {{- with $stopDelay }}
+                    sleep {{ . }}
+                    {{- end }}
                     {{- include "pando.script" (list . "files/pre-stop.sh" 20) }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
           securityContext: {{- include "pando.containerSecurityContext" . | nindent 12 }}
