@@ -59,11 +59,13 @@ auto LogRank(const Survey::Answer& answer) {
 }
 
 // Returns true if a server without data runs in the place of `member`. A missing cluster id is not
-// enough: a server whose tree is not stored yet has none either, but its log has the members.
+// enough: a server whose tree is not stored yet has none either, but its log has the members. Nor
+// is member.lost_data() enough, which any server with the member's id causes, wherever it runs.
 bool RunsEmptyInPlaceOf(const Survey::Answer& answer, const v1::MemberStatus& member) {
   return answer.id() == member.id() && answer.address == member.addresses().client() &&
          answer.cluster() == 0 &&
-         (answer.status.members().empty() || answer.status.server().lost_data());
+         (answer.status.members().empty() || answer.status.server().lost_data() ||
+          member.lost_data());
 }
 
 }  // namespace
@@ -174,7 +176,8 @@ Census TakeCensus(const Survey& survey) {
         !answered.contains(member.id()) &&
         std::any_of(survey.answers.begin(), survey.answers.end(),
                     [&](const Survey::Answer& one) { return RunsEmptyInPlaceOf(one, member); });
-    if (member.lost_data() || runs_empty) {
+    const bool runs_on_old_copy = answered.contains(member.id()) && member.lost_data();
+    if (runs_empty || runs_on_old_copy) {
       census.lost.insert(member.id());
     } else {
       (answered.contains(member.id()) ? census.intact : census.silent).insert(member.id());

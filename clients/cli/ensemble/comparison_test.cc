@@ -85,6 +85,8 @@ TEST_F(Comparison, SilenceIsNoProofOfLostData) {
   EXPECT_THAT(Refusal(), testing::EndsWith("add --lost 3"));
   EXPECT_EQ(PlanRecovery(survey_, {3}).value().silent, Ids{3});
   survey_.answers[0].status.mutable_members(2)->set_lost_data(true);
+  EXPECT_THAT(Refusal(), testing::EndsWith("add --lost 3"));
+  AddEmpty(3);
   EXPECT_TRUE(TakeCensus(survey_).HasLostMajority());
 }
 

@@ -9,7 +9,7 @@ import signal
 import subprocess
 
 import harness
-from harness import partitions, zookeeper_client
+from harness import api, partitions, zookeeper_client
 from harness.doctor import DoctorCase
 
 REFUSED, USAGE = 1, 2
@@ -20,6 +20,12 @@ def wipe(*servers):
     for server in servers:
         server.kill()
         shutil.rmtree(server.data_dir)
+
+
+def lost_members(server):
+    """Returns for how many members the server is connected to a namesake without their data."""
+    status = api.Caller(server.ports[0]).ask("ClusterService/Status")
+    return sum(bool(member.get("lost_data")) for member in status["members"])
 
 
 class RecoveryCase(DoctorCase):
@@ -110,7 +116,7 @@ class LostMajority(RecoveryCase):
                                      data_dir=self.folder / f"namesake-{server.id}")
             self.addCleanup(namesake.close)
             namesake.spawn()
-            harness.wait_until(lambda new=namesake: "waits for a server" in new.log(), "a call")
+        harness.wait_until(lambda: lost_members(survivor) == 2, "the empty servers have called")
         self.refuses(survivor, "add --lost 2,3", "--yes")
 
         done = self.recover(survivor, PATIENT, "--lost=2,3")

@@ -6,8 +6,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/host_name.h"
-
 namespace pando::replica {
 namespace {
 
@@ -179,11 +177,8 @@ model::Reply Reports::Status() const {
       row.role = learner ? raft::Role::kLearner : raft::Role::kFollower;
       row.lag = ctx_.raft.committed().value();
       const io::PeerHello* hello = channels_.Of(member.id);
-      const bool differs = hello != nullptr && member.storage && member.storage != hello->storage;
-      // An empty server at another address says nothing about the data at the member's address.
-      row.lost_data = differs && (hello->cluster ||
-                                  base::SameAddress(member.peer_address, hello->self.peer_address));
-      row.reachable = hello != nullptr && !differs;
+      row.lost_data = hello != nullptr && member.storage && member.storage != hello->storage;
+      row.reachable = hello != nullptr && !row.lost_data;
       if (const auto found = reports_.find(member.id); found != reports_.end()) {
         const io::Report& report = found->second.report;
         row.reachable = row.reachable && ctx_.now() - found->second.at < kReportTimeout;
