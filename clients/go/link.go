@@ -22,8 +22,10 @@ const (
 	// before it is abandoned.
 	noLeaderPause = 200 * time.Millisecond
 	noLeaderMax   = time.Second
-	// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
-	// than the one that answers the heartbeats.
+	// A WatchMany is opened again after this much silence, or after half of the session's timeout
+	// if that is longer. Behind a proxy, its server may be another than the one that answers the
+	// heartbeats. The limit doubles each time, so that a large message still gets through a slow
+	// network.
 	watchSilenceMax = 30 * time.Second
 )
 
@@ -212,14 +214,16 @@ func (l *link) beat() error {
 func (l *link) watch() error {
 	watches := l.session.watches
 	defer watches.disconnected()
+	silenceMax := max(watchSilenceMax, l.session.timeout/2)
 	for {
 		first, err := watches.next(l.ctx)
 		if err != nil {
 			return err
 		}
 		first.Header = l.session.header()
-		switch err := l.watchMany(first); {
+		switch err := l.watchMany(first, silenceMax); {
 		case errors.Is(err, errWatchesSilent):
+			silenceMax *= 2
 			watches.disconnected()
 		case callFailure(err).Reason == Unimplemented:
 			watches.refused(serverTooOld("watches"))
@@ -229,7 +233,7 @@ func (l *link) watch() error {
 	}
 }
 
-func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
+func (l *link) watchMany(request *pandov1.WatchManyRequest, silenceMax time.Duration) error {
 	var sender sync.WaitGroup
 	defer sender.Wait()
 	ctx, cancel := context.WithCancelCause(l.ctx)
@@ -244,7 +248,7 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 			request, _ = l.session.watches.next(ctx)
 		}
 	})
-	silence := time.AfterFunc(watchSilenceMax, func() { cancel(errWatchesSilent) })
+	silence := time.AfterFunc(silenceMax, func() { cancel(errWatchesSilent) })
 	defer silence.Stop()
 	for {
 		response, err := stream.Recv()
@@ -254,7 +258,7 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest) error {
 		if err != nil {
 			return wentAway(err)
 		}
-		silence.Reset(watchSilenceMax)
+		silence.Reset(silenceMax)
 		l.session.heard(response.Header)
 		l.session.watches.take(response)
 		for _, ended := range response.Ended {

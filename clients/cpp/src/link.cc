@@ -1,17 +1,9 @@
 #include "link.h"
 
-#include <chrono>
+#include <algorithm>
 #include <utility>
 
 namespace pando::client {
-namespace {
-
-// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
-// than the one that answers the heartbeats.
-constexpr std::chrono::seconds kWatchSilenceMax{30};
-
-}  // namespace
-
 Link::Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
            Watches* watches, Handlers handlers)
     : channel_(std::move(channel)),
@@ -47,6 +39,7 @@ void Link::Attach() {
 void Link::Serve() {
   serving_ = true;
   if (lease_->id() == 0) return Wake();
+  silence_max_ = std::max<Loop::Clock::duration>(silence_max_, lease_->timeout() / 2);
   beat_.emplace(channel_, loop_, lease_, [this](absl::Status why) { Fail(StreamError(why)); });
   SendWatches();
   pipeline_->Serve();
@@ -107,7 +100,10 @@ void Link::SendWatches() {
 }
 
 void Link::LimitSilence() {
-  silence_ = loop_->After(kWatchSilenceMax, [this] { ReopenWatch(); });
+  silence_ = loop_->After(silence_max_, [this] {
+    silence_max_ *= 2;
+    ReopenWatch();
+  });
 }
 
 void Link::ReopenWatch() {

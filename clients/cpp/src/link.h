@@ -8,6 +8,7 @@
 
 #include <grpcpp/grpcpp.h>
 
+#include <chrono>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -89,6 +90,11 @@ class Link final {
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
   Loop::Timer reopen_;
+  // A WatchMany is opened again after this much silence, or after half of the session's timeout if
+  // that is longer. Behind a proxy, its server may be another than the one that answers the
+  // heartbeats. The limit doubles each time, so that a large message still gets through a slow
+  // network.
+  Loop::Clock::duration silence_max_ = std::chrono::seconds(30);
   Loop::Timer silence_;
   std::deque<Held> held_;
   bool watch_paused_ = false;   // until reopen_ fires

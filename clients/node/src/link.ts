@@ -12,11 +12,13 @@ import type { Lease } from "./lease.js";
 import { Pipeline } from "./pipeline.js";
 import { Queue } from "./queue.js";
 import { type Connection, type Method, REOPEN_PAUSE_MS, Stream, shouldReopen } from "./stream.js";
-import { abortable, onAbort } from "./timers.js";
+import { abortable, after, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
-// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
-// than the one that answers the heartbeats.
+// A WatchMany is opened again after this much silence, or after half of the session's timeout if
+// that is longer. Behind a proxy, its server may be another than the one that answers the
+// heartbeats. The limit doubles each time, so that a large message still gets through a slow
+// network.
 const WATCH_SILENCE_MAX_MS = 30_000;
 
 interface Held {
@@ -46,6 +48,7 @@ export class Link {
   #reopen: NodeJS.Timeout | undefined;
   /** Fires when the WatchMany stream has been silent for too long. */
   #silence: NodeJS.Timeout | undefined;
+  #silenceMaxMs = WATCH_SILENCE_MAX_MS;
   #denied: (() => void) | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
@@ -82,6 +85,7 @@ export class Link {
   }
 
   serve(): void {
+    this.#silenceMaxMs = Math.max(WATCH_SILENCE_MAX_MS, this.#lease.timeoutMs / 2);
     this.#beat = new Beat(this.#connection, this.#lease, (why) => this.fail(why));
     this.wake();
     this.#pipeline?.serve();
@@ -211,7 +215,10 @@ export class Link {
   }
 
   #openWatch(): Stream<WatchManyRequest, WatchManyResponse> {
-    this.#silence = setTimeout(() => this.#reopenWatch(), WATCH_SILENCE_MAX_MS);
+    this.#silence = after(this.#silenceMaxMs, () => {
+      this.#silenceMaxMs *= 2;
+      this.#reopenWatch();
+    });
     return new Stream(
       this.#connection,
       TreeServiceService.watchMany,

@@ -26,8 +26,10 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
-/// A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
-/// than the one that answers the heartbeats.
+/// A WatchMany is opened again after this much silence, or after half of the session's timeout if
+/// that is longer. Behind a proxy, its server may be another than the one that answers the
+/// heartbeats. The limit doubles each time, so that a large message still gets through a slow
+/// network.
 const WATCH_SILENCE_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) struct Link<'a> {
@@ -154,6 +156,7 @@ async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infa
 
 /// Runs the WatchMany stream, from when the session first has a watch.
 async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
+    let mut silence_max = WATCH_SILENCE_MAX.max(life.timeout() / 2);
     loop {
         let (requests, stream) = mpsc::channel(1);
         let first = life.watches.next_request().await;
@@ -168,16 +171,20 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
         };
         let end = select! {
             never = send => never,
-            end = read_watches(life, connection, stream) => end,
+            end = read_watches(life, connection, stream, silence_max) => end,
         };
         match end {
             Err(error) if error.reason == Reason::Unimplemented => {
                 life.watches.end_all(&Error::outdated("the watches"));
             }
             Err(error) if !should_reopen(&error) => return Err(error),
-            _ => {
+            Err(_) => {
                 life.watches.disconnected();
                 sleep(REOPEN_PAUSE).await;
+            }
+            Ok(()) => {
+                life.watches.disconnected();
+                silence_max *= 2;
             }
         }
     }
@@ -188,12 +195,13 @@ async fn read_watches(
     life: &Life,
     connection: &Connection,
     requests: mpsc::Receiver<v1::WatchManyRequest>,
+    silence_max: Duration,
 ) -> Result<()> {
     let mut client = tree(connection);
     let call = client.watch_many(ReceiverStream::new(requests));
-    let Ok(opened) = timeout(WATCH_SILENCE_MAX, call).await else { return Ok(()) };
+    let Ok(opened) = timeout(silence_max, call).await else { return Ok(()) };
     let mut stream = opened?.into_inner();
-    while let Ok(response) = timeout(WATCH_SILENCE_MAX, next(&mut stream)).await {
+    while let Ok(response) = timeout(silence_max, next(&mut stream)).await {
         let response = response?;
         life.heard(response.header);
         for error in response.ended.iter().filter_map(|ended| ended.error.clone()) {

@@ -43,8 +43,10 @@ _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
 _STREAM_PAUSE = 0.02
-# A WatchMany is opened again after so many seconds of silence. Behind a proxy, its server may be
-# another than the one that answers the heartbeats.
+# A WatchMany is opened again after so many seconds of silence, or after half of the session's
+# timeout if that is longer. Behind a proxy, its server may be another than the one that answers the
+# heartbeats. The limit doubles each time, so that a large message still gets through a slow
+# network.
 _WATCH_SILENCE_MAX = 30
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
@@ -142,6 +144,7 @@ class Link:
         self._tree = tree_pb2_grpc.TreeServiceStub(channel)
         self._pipeline: Any = None
         self._wake = asyncio.Event()
+        self._silence_max: float = _WATCH_SILENCE_MAX
 
     async def attach(self) -> None:
         """Attaches the session. Requests sent to earlier servers no longer take effect."""
@@ -163,6 +166,7 @@ class Link:
         self, backlog: Backlog, watches: Subscriptions, *moves: Coroutine[Any, Any, Move]
     ) -> PandoError | Move:
         """Serves the session. Returns the error of a stream, or the first result of `moves`."""
+        self._silence_max = max(_WATCH_SILENCE_MAX, self._lease.timeout / 2)
         parts: list[asyncio.Task[Any]] = [
             asyncio.create_task(part)
             for part in (
@@ -289,7 +293,7 @@ class Link:
             writing = asyncio.create_task(self._write_watches(call, watches))
             try:
                 while True:
-                    async with asyncio.timeout(_WATCH_SILENCE_MAX):
+                    async with asyncio.timeout(self._silence_max):
                         response = await next_message(call)
                     self._lease.heard(response.header)
                     for ended in response.ended:
@@ -300,7 +304,7 @@ class Link:
                     raise
                 watches.fail_all(_upgrade_needed("the watches"))
             except TimeoutError:
-                pass  # The watches continue on the next stream.
+                self._silence_max *= 2  # The watches continue on the next stream.
             finally:
                 watches.disconnected()
                 _end(call)

@@ -12,6 +12,7 @@ import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -29,8 +30,10 @@ import pando.v1.WatchManyResponse;
  */
 final class Link {
   static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
-  // A WatchMany is opened again after this much silence. Behind a proxy, its server may be another
-  // than the one that answers the heartbeats.
+  // A WatchMany is opened again after this much silence, or after half of the session's timeout if
+  // that is longer. Behind a proxy, its server may be another than the one that answers the
+  // heartbeats. The limit doubles each time, so that a large message still gets through a slow
+  // network.
   private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
@@ -47,6 +50,7 @@ final class Link {
   private Beat beat;
   private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
   private Loop.Timer silence = () -> {};
+  private Duration silenceMax = WATCH_SILENCE_MAX;
 
   Link(
       ManagedChannel connection,
@@ -95,6 +99,7 @@ final class Link {
   }
 
   void serve() {
+    silenceMax = Collections.max(List.of(WATCH_SILENCE_MAX, lease.timeout().dividedBy(2)));
     beat = new Beat(channel, lease, loop, this::fail);
     updateWatches();
     pipeline.serve();
@@ -258,7 +263,12 @@ final class Link {
 
   private void limitSilence() {
     silence.cancel();
-    silence = loop.schedule(WATCH_SILENCE_MAX, this::rewatch);
+    silence = loop.schedule(silenceMax, this::watchFellSilent);
+  }
+
+  private void watchFellSilent() {
+    silenceMax = silenceMax.multipliedBy(2);
+    rewatch();
   }
 
   private void watched(WatchManyResponse response) {
