@@ -13,6 +13,7 @@ import datetime
 import signal
 import sys
 
+from ..system import BIN
 from . import (catchup, ceiling, clients, compare, disk_bytes, failover, floor, growth, heap,
                herd, isolation, large_tree, large_values, latency, long_requests, page, results,
                server, systems, unary, watchers)
@@ -55,6 +56,9 @@ def main():
     for ending in (signal.SIGTERM, signal.SIGHUP):
         signal.signal(ending, lambda number, _: sys.exit(128 + number))
     if options.suite != "page":
+        for program in (BIN / "pandod", BIN / "pando"):
+            if not program.is_file():
+                sys.exit(f"bench: {program} does not exist: run `make release`, or set PANDO_BIN")
         suite, measured = SUITES[options.suite], results.Results(options.suite)
         try:
             suite.run(options, measured)
