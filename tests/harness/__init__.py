@@ -7,6 +7,7 @@
     from harness import proxies         a TCP proxy that injects faults in front of one port
     from harness import partitions      a network between servers that can be cut
     from harness import own_network     a network namespace for one test, and narrow links in it
+    from harness import own_process     clients that hundreds of busy threads must not hold up
     from harness import reverse_proxies HAProxy and nginx
     from harness import certs           a certificate authority
     from harness import initialized     a server as `pando init` sets it up

@@ -8,7 +8,7 @@ import contextlib
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from . import api
+from . import api, own_process
 from . import zookeeper_client as zk
 from .waiting import poll
 
@@ -122,7 +122,6 @@ WITHOUT_GRPC = (hold_over_zookeeper,)
 @contextlib.contextmanager
 def beside(servers, folder, kinds=ALL):
     """Runs a holder of each of the `kinds` on each server until the block ends, below `folder`."""
-    ended = threading.Event()
     work = []
     for number, server in enumerate(servers):
         own = f"{folder}/{number}"
@@ -130,11 +129,5 @@ def beside(servers, folder, kinds=ALL):
         for kind in kinds:
             what = start_hold(server, f"{own}/hold") if kind is hold_over_stubs else own
             work.append((kind, server, what))
-    with ThreadPoolExecutor(len(work)) as threads:
-        running = [threads.submit(*one, ended) for one in work]
-        try:
-            yield
-        finally:
-            ended.set()
-        for one in running:
-            one.result()
+    with own_process.running(work):
+        yield

@@ -148,7 +148,11 @@ class Call:
 
     def _exactly(self, count):
         while len(self.received) < count:
-            more = self.socket.recv(1 << 16)
+            try:
+                more = self.socket.recv(1 << 16)
+            except BrokenPipeError:
+                # With TLS, a read also fails like this after a write to a closed connection.
+                return None
             if not more:
                 return None
             self.received += more

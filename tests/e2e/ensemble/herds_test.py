@@ -14,7 +14,7 @@ import zlib
 from concurrent.futures import ThreadPoolExecutor
 
 import harness
-from harness import control_group, herd, holders, http2
+from harness import control_group, herd, holders, http2, own_process
 from harness import zookeeper_client as zk
 from harness.certs import Certs
 from harness.protobuf import field, varint
@@ -47,6 +47,18 @@ def read_of(path):
 
 def term_of(ensemble):
     return max(one["term"] for one in ensemble.status()["members"].values())
+
+
+def reconnect(server, _ended):
+    """Resumes one session again and again. Each connection leaves an unread reply and half a
+    request behind."""
+    session = ()
+    for node in range(5):
+        with contextlib.closing(zk.Client(server)) as client:
+            timeout_ms, *session = client.connect(*session)
+            assert timeout_ms > 0, "the session has expired"
+            client.ask(zk.GET_DATA, read_of(f"/{node}"))
+            client.socket.sendall(struct.pack(">i", VALUE_BYTES) + bytes(20_000))
 
 
 class Start:
@@ -173,25 +185,12 @@ class Mixed(HerdCase):
             for _ in range(2):
                 client.set(f"/{rng.randrange(NODES)}", new_value(rng))
 
-    def reconnect(self, server, go):
-        """Resumes one session again and again. Each connection leaves an unread reply and half a
-        request behind."""
-        session = ()
-        go.wait()
-        for node in range(5):
-            with contextlib.closing(zk.Client(server)) as client:
-                timeout_ms, *session = client.connect(*session)
-                self.assertGreater(timeout_ms, 0)
-                client.ask(zk.GET_DATA, read_of(f"/{node}"))
-                client.socket.sendall(struct.pack(">i", VALUE_BYTES) + bytes(20_000))
-
     def play_round(self, server, paths):
         rng, go, hurry = self.rng, Start(), threading.Event()
         stalled = [self.stall(server, rng.randrange(NODES)) for _ in range(rng.randrange(10))]
         work = [(rng.choice((self.read_over_zookeeper, self.read_over_grpc)), server,
                  rng.random() < 0.5, rng.choice(paths)) for _ in range(400)]
         work += [(self.write, server, random.Random(rng.random())) for _ in range(40)]
-        work += [(self.reconnect, server)] * 10
         with ThreadPoolExecutor(len(work) + 2) as threads:
             slow = [threads.submit(self.read_slowly, self.stall(server, rng.randrange(NODES)),
                                    hurry) for _ in range(2)]
@@ -199,11 +198,13 @@ class Mixed(HerdCase):
             for one in work:
                 running.append(threads.submit(*one, go))
                 go.ready.acquire(timeout=harness.DEADLINE_S)
-            go.signal.set()
             try:
-                for one in running:
-                    one.result()
+                with own_process.running([(reconnect, server)] * 10):
+                    go.signal.set()
+                    for one in running:
+                        one.result()
             finally:
+                go.signal.set()
                 hurry.set()
             for one in slow:
                 one.result()
