@@ -565,29 +565,29 @@ TEST_F(Nonsense, SilentCallsDoNotBlockPeers) {
   for (const auto& one : silent) one->End();
 }
 
+// No channel is opened by a server here, because it would open another one when its own is closed.
 TEST_F(Nonsense, ClosesOldestChannelOverTheLimit) {
-  a_.Call({b_.address()});
-  a_.Next<io::PeerReady>();
-  const auto first = b_.Next<io::PeerOpened>();
+  grpc::ChannelArguments own_connection;
+  own_connection.SetInt(GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1);
+  std::vector<io::ChannelId> opened;
   std::vector<std::unique_ptr<internal::v1::PeerService::Stub>> stubs;
   std::vector<std::unique_ptr<grpc::ClientContext>> contexts;
   std::vector<std::unique_ptr<grpc::ClientReaderWriter<ChannelRequest, ChannelResponse>>> streams;
-  for (size_t i = 0; i < model::kPeerChannelsMax; ++i) {
-    stubs.push_back(internal::v1::PeerService::NewStub(
-        grpc::CreateChannel(b_.address().address, grpc::InsecureChannelCredentials())));
+  for (size_t i = 0; i <= model::kPeerChannelsMax; ++i) {
+    stubs.push_back(internal::v1::PeerService::NewStub(grpc::CreateCustomChannel(
+        b_.address().address, grpc::InsecureChannelCredentials(), own_connection)));
     contexts.push_back(std::make_unique<grpc::ClientContext>());
     streams.push_back(stubs.back()->Channel(contexts.back().get()));
     ChannelRequest request;
     request.set_frame(Hello());
     ASSERT_TRUE(streams.back()->Write(request));
-    b_.Next<io::PeerOpened>();
+    opened.push_back(b_.Next<io::PeerOpened>().channel);
   }
-  EXPECT_EQ(b_.Next<io::PeerClosed>().channel, first.channel);
+  EXPECT_EQ(b_.Next<io::PeerClosed>().channel, opened.front());
   EXPECT_EQ(refused(Refusals::Reason::kCrowded), 1u);
   for (const auto& context : contexts) context->TryCancel();
   for (const auto& stream : streams) stream->Finish();
-  for (size_t i = 0; i < model::kPeerChannelsMax; ++i) b_.Await<io::PeerClosed>();
-  a_.Call({});
+  for (size_t i = 0; i < model::kPeerChannelsMax; ++i) b_.Next<io::PeerClosed>();
 }
 
 TEST_F(Nonsense, RejectsOversizedFrame) {
