@@ -1,7 +1,7 @@
 """Runs clients in a process of their own.
 
-The threads of one Python process take turns. Beside hundreds of busy ones, a thread can wait for ten
-seconds, which ends its session or its handshake through no fault of the server.
+The threads of one Python process take turns. Beside hundreds of busy ones, a thread can wait for
+ten seconds, which ends its session or its handshake through no fault of the server.
 """
 
 import contextlib

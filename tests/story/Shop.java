@@ -23,7 +23,8 @@ public final class Shop {
 
   private Shop(String servers) throws Exception {
     int timeoutMs = Integer.getInteger("shop.sessionTimeoutMs", SESSION_TIMEOUT_MS);
-    client = CuratorFrameworkFactory.newClient(servers, timeoutMs, timeoutMs, new RetryForever(200));
+    client =
+        CuratorFrameworkFactory.newClient(servers, timeoutMs, timeoutMs, new RetryForever(200));
     client
         .getConnectionStateListenable()
         .addListener((source, state) -> connections.addAndGet(state.isConnected() ? 1 : 0));
