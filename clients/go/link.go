@@ -22,10 +22,10 @@ const (
 	// before it is abandoned.
 	noLeaderPause = 200 * time.Millisecond
 	noLeaderMax   = time.Second
-	// A WatchMany is opened again after this much silence, or after half of the session's timeout
-	// if that is longer. Behind a proxy, its server may be another than the one that answers the
-	// heartbeats. The limit doubles each time, so that a large message still gets through a slow
-	// network.
+	// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
+	// enough, because a proxy may send them to a different server. The limit is at least half of
+	// the session's timeout, and doubles whenever it is reached, so that a large message still gets
+	// through a slow network.
 	watchSilenceMax = 30 * time.Second
 )
 

@@ -90,10 +90,10 @@ class Link final {
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
   Loop::Timer reopen_;
-  // A WatchMany is opened again after this much silence, or after half of the session's timeout if
-  // that is longer. Behind a proxy, its server may be another than the one that answers the
-  // heartbeats. The limit doubles each time, so that a large message still gets through a slow
-  // network.
+  // The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
+  // enough, because a proxy may send them to a different server. The limit is at least half of the
+  // session's timeout, and doubles whenever it is reached, so that a large message still gets
+  // through a slow network.
   Loop::Clock::duration silence_max_ = std::chrono::seconds(30);
   Loop::Timer silence_;
   std::deque<Held> held_;

@@ -15,10 +15,10 @@ import { type Connection, type Method, REOPEN_PAUSE_MS, Stream, shouldReopen } f
 import { abortable, after, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
-// A WatchMany is opened again after this much silence, or after half of the session's timeout if
-// that is longer. Behind a proxy, its server may be another than the one that answers the
-// heartbeats. The limit doubles each time, so that a large message still gets through a slow
-// network.
+// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
+// enough, because a proxy may send them to a different server. The limit is at least half of the
+// session's timeout, and doubles whenever it is reached, so that a large message still gets through
+// a slow network.
 const WATCH_SILENCE_MAX_MS = 30_000;
 
 interface Held {

@@ -26,10 +26,10 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
-/// A WatchMany is opened again after this much silence, or after half of the session's timeout if
-/// that is longer. Behind a proxy, its server may be another than the one that answers the
-/// heartbeats. The limit doubles each time, so that a large message still gets through a slow
-/// network.
+/// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
+/// enough, because a proxy may send them to a different server. The limit is at least half of the
+/// session's timeout, and doubles whenever it is reached, so that a large message still gets
+/// through a slow network.
 const WATCH_SILENCE_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) struct Link<'a> {

@@ -43,10 +43,10 @@ _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
 _STREAM_PAUSE = 0.02
-# A WatchMany is opened again after so many seconds of silence, or after half of the session's
-# timeout if that is longer. Behind a proxy, its server may be another than the one that answers the
-# heartbeats. The limit doubles each time, so that a large message still gets through a slow
-# network.
+# The limit in seconds on the silence of a WatchMany, after which it is opened again. Heartbeats are
+# not enough, because a proxy may send them to a different server. The limit is at least half of the
+# session's timeout, and doubles whenever it is reached, so that a large message still gets through
+# a slow network.
 _WATCH_SILENCE_MAX = 30
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}

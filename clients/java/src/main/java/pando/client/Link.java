@@ -30,10 +30,10 @@ import pando.v1.WatchManyResponse;
  */
 final class Link {
   static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
-  // A WatchMany is opened again after this much silence, or after half of the session's timeout if
-  // that is longer. Behind a proxy, its server may be another than the one that answers the
-  // heartbeats. The limit doubles each time, so that a large message still gets through a slow
-  // network.
+  // The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
+  // enough, because a proxy may send them to a different server. The limit is at least half of the
+  // session's timeout, and doubles whenever it is reached, so that a large message still gets
+  // through a slow network.
   private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
