@@ -1,5 +1,5 @@
-# A tag vVERSION builds the packages, the image and the chart, and attaches the files to a draft of the release.
-# If HOME.conf names a registry, the image and the chart are pushed there with the secrets REGISTRY_USER and REGISTRY_PASSWORD.
+# A tag vVERSION builds the packages, the images and the chart, and attaches the files to a draft of the release.
+# If HOME.conf names a registry, the images and the chart are pushed there with the secrets REGISTRY_USER and REGISTRY_PASSWORD.
 name: Release
 on:
   push:
@@ -30,7 +30,7 @@ jobs:
       - run: scripts/install-toolchain
       - run: GRPC=pinned make package
       - run: scripts/deploy-tools helm && build/tools/helm package helm/pando -d build/package
-      # The image gets the programs of the packages. An archive keeps their permissions.
+      # The images get the programs of the packages. An archive keeps their permissions.
       - run: tar -cf build/shipped.tar -C build/shipped .
       - uses: actions/upload-artifact@v4
         with:
@@ -49,24 +49,29 @@ jobs:
         with:
           name: build
           path: build
-      - name: Build the image
+      - name: Build the image, and those that stand in for ZooKeeper's during a move
         run: |
           mkdir build/image
           tar -xf build/shipped.tar -C build/image
-          docker build -t pando --build-arg BINARIES=prebuilt --build-arg "REVISION=$GITHUB_SHA" .
-      - name: Push the image and the chart
+          build() { docker build --build-arg BINARIES=prebuilt --build-arg "REVISION=$GITHUB_SHA" "$@" .; }
+          build -t "pando:$(cat VERSION)"
+          build -t "pando:$(cat VERSION)-zookeeper" --target zookeeper
+          build -t "pando:$(cat VERSION)-bitnami" --target bitnami
+      - name: Push the images and the chart
         env:
           REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
           REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
         run: |
           registry=$(scripts/home registry)
           if [[ -z $registry ]]; then
-            echo "HOME.conf names no registry, so the image and the chart are not pushed."
+            echo "HOME.conf names no registry, so the images and the chart are not pushed."
             exit
           fi
           docker login "${registry%%/*}" --username "$REGISTRY_USER" --password-stdin <<<"$REGISTRY_PASSWORD"
-          docker tag pando "$registry/pando:$(cat VERSION)"
-          docker push "$registry/pando:$(cat VERSION)"
+          for image in "pando:$(cat VERSION)"{,-zookeeper,-bitnami}; do
+            docker tag "$image" "$registry/$image"
+            docker push "$registry/$image"
+          done
           helm push "build/package/pando-$(cat VERSION).tgz" "oci://$registry/charts"
       - name: Draft the release
         env:
