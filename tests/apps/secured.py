@@ -36,6 +36,7 @@ def kill_group(process: subprocess.Popen[str]) -> None:
 
 class Secured(HostsCase):
     name = ""
+    jvm = "java"
 
     @classmethod
     def download(cls) -> pathlib.Path:
@@ -60,7 +61,7 @@ class Secured(HostsCase):
         """Starts a JVM in a process group of its own, which ends with the test."""
         with open(self.work / "log", "ab") as log:
             process = subprocess.Popen(
-                ["java", "-cp", f"{self.download()}/*", *self.options, *map(str, words)],
+                [self.jvm, "-cp", f"{self.download()}/*", *self.options, *map(str, words)],
                 cwd=self.work, text=True, start_new_session=True,
                 **({"stdin": subprocess.PIPE, "stdout": log, "stderr": log} | popen))
         self.enterContext(process)
@@ -126,9 +127,17 @@ class Pinot(Secured):
 
 
 class Solr(Secured):
-    """Solr runs under a security manager that, like its own, lets it read only listed files."""
+    """Solr runs under a security manager that, like its own, lets it read only listed files.
+
+    The security manager cannot be enabled from Java 24 on, so Solr gets Debian's Java 17."""
 
     name = "solr"
+
+    def setUp(self) -> None:
+        super().setUp()
+        found = sorted(pathlib.Path("/usr/lib/jvm").glob("java-17-openjdk-*/bin/java"))
+        self.assertTrue(found, "Java 17 is missing: run scripts/install-deps apps")
+        self.jvm = str(found[0])
 
     def write_files(self) -> None:
         for port in "8983", "8984":
@@ -157,8 +166,8 @@ class Solr(Secured):
     def test_it_makes_collections_with_two_replicas(self) -> None:
         self.add_app()
         self.write_files()
-        subprocess.run(["javac", "-proc:none", "-cp", f"{self.download()}/*", "-d", self.work,
-                        HERE / "solr_driver/Driver.java"], check=True)
+        subprocess.run(["javac", "--release", "17", "-proc:none", "-cp", f"{self.download()}/*",
+                        "-d", self.work, HERE / "solr_driver/Driver.java"], check=True)
         self.java("-cp", f"{self.download()}/*:.", f"-Djars={self.download()}",
                   "-Djava.security.manager", "-Djava.security.policy=policy", "-Djava.io.tmpdir=.",
                   f"-Dsolr.default.confdir={self.work}/default", "Driver", self.connect)

@@ -10,7 +10,7 @@
     <dependency>
       <groupId>org.apache.storm</groupId>
       <artifactId>storm-server</artifactId>
-      <version>2.8.0</version>
+      <version>3.2.0</version>
     </dependency>
   </dependencies>
 </project>
