@@ -26,6 +26,7 @@ POM = """<project>
 """
 DEPENDENCY = ("<dependency><groupId>%s</groupId><artifactId>%s</artifactId>"
               "<version>%s</version></dependency>")
+GRPC_ARTIFACTS = ("grpc-protobuf", "grpc-stub", "grpc-netty-shaded")
 
 
 def pinned_version(name: str) -> str:
@@ -34,18 +35,30 @@ def pinned_version(name: str) -> str:
     return re.findall(rf"<{name}\.version>(.*?)<", pom)[0]
 
 
-def newest_dependencies():
-    """The newest releases within the major versions that pom.xml names."""
-    def versions(name):
-        lowest = pinned_version(name)
-        return f"[{lowest},{lowest.split('.')[0]}.9999)"
+def later_versions(name):
+    """Returns the range from the version in pom.xml to the end of its major version."""
+    lowest = pinned_version(name)
+    return f"[{lowest},{lowest.split('.')[0]}.9999)"
 
-    return (DEPENDENCY % ("com.google.protobuf", "protobuf-java", versions("protobuf")) +
-            "".join(DEPENDENCY % ("io.grpc", f"grpc-{name}", versions("grpc"))
-                    for name in ("protobuf", "stub", "netty-shaded")))
+
+def grpc_dependencies(version):
+    return "".join(DEPENDENCY % ("io.grpc", name, version) for name in GRPC_ARTIFACTS)
 
 
 class JavaPackage(common.PackageTest):
+    def newest_dependencies(self, env):
+        """Returns the newest protobuf-java, and the newest gRPC that has all three artifacts.
+
+        The artifacts of gRPC must be of one release, but a repository may get them one by one."""
+        folder = self.write("newest/pom.xml",
+                            POM % grpc_dependencies(later_versions("grpc"))).parent
+        self.command("mvn", "-q", "-B", "dependency:tree", "-DoutputFile=tree", cwd=folder, env=env)
+        newest = re.findall(r"(?m)^.- io\.grpc:[\w-]+:jar:([\d.]+):", (folder / "tree").read_text())
+        self.assertEqual(len(newest), len(GRPC_ARTIFACTS))
+        grpc = min(newest, key=lambda version: [int(part) for part in version.split(".")])
+        return (DEPENDENCY % ("com.google.protobuf", "protobuf-java", later_versions("protobuf")) +
+                grpc_dependencies(grpc))
+
     def test_from_git_as_the_readme_says(self):
         """Maven has no git dependencies: it builds a clone's jars into the local repository."""
         # The user's repository without its folder for Pando, which this test must not change.
@@ -71,7 +84,7 @@ class JavaPackage(common.PackageTest):
         # An application that names gRPC before the client gets the protobuf-java of gRPC.
         grpc = DEPENDENCY % ("io.grpc", "grpc-protobuf", pinned_version("grpc"))
         for dependencies, protobuf in ((client, "4."), (grpc + client, "3.25."),
-                                       (client + newest_dependencies(), "4.")):
+                                       (client + self.newest_dependencies(env), "4.")):
             self.write("app/pom.xml", POM % dependencies)
             self.command("mvn", "-q", "-B", "dependency:build-classpath", "-Dmdep.outputFile=path",
                          cwd=application, env=env)
