@@ -26,7 +26,8 @@ def http(url: str, body: str | None = None, method: str | None = None) -> tuple[
         with opener.open(request, timeout=PATIENCE_S) as response:
             return response.status, response.read().decode().strip()
     except urllib.error.HTTPError as error:
-        return error.code, error.read().decode()
+        with error:
+            return error.code, error.read().decode()
     except OSError as error:
         return 0, str(error)
 

@@ -121,7 +121,8 @@ class Server:
             with urllib.request.urlopen(url, timeout=5, context=self.https) as response:
                 return response.status, response.read().decode()
         except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+            with error:
+                return error.code, error.read().decode()
         except OSError as error:
             return 0, str(error)
 
