@@ -12,8 +12,20 @@ RELEASED_CHANGE = re.compile(
     r"|Session|Signer|Transaction|TreeCache)"
     r"|pub struct pando::Registration\(_\)"
     r"|pub pando::v1::StatusResponse::(high_sequences|zookeeper_move): .*")
+# The releases up to 0.5.0 have Rust's edition 2021, in which a returned `impl Trait` borrows only
+# what its bounds name. Edition 2024 needs `use<…>` for that, so these endings are equivalent.
+SAME_BORROWS = {"'static + use<>": "'static", "<Item = &str> + use<'_>": "<Item = &str>"}
 
-old, new = (set(pathlib.Path(path).read_text().splitlines()) for path in sys.argv[1:])
+
+def in_edition_2021(item):
+    for ending, earlier in SAME_BORROWS.items():
+        if item.endswith(ending):
+            return item.removesuffix(ending) + earlier
+    return item
+
+
+old, new = (set(map(in_edition_2021, pathlib.Path(path).read_text().splitlines()))
+            for path in sys.argv[1:])
 removed, added = ([item for item in sorted(items) if not RELEASED_CHANGE.fullmatch(item)]
                   for items in (old - new, new - old))
 # A type may gain a trait. That removes a line like `impl !Send for T`, which breaks nothing.
