@@ -10,6 +10,9 @@ target_link_libraries(machine_counted PRIVATE pando_admission)
 # The same level in every build type, so that one bound fits them all. UBSan is off here, because its
 # checks would count as blocks; machine_fuzz runs the same code with it.
 target_compile_options(machine_counted PRIVATE -O1 -g0 -fno-sanitize=undefined -fsanitize-coverage=trace-pc)
+# The servers are built with NDEBUG. Without it, abseil's B-trees compare each key that they visit with
+# itself, so the lookup of a short ACL would count the bytes of the long ones beside it.
+target_compile_definitions(machine_counted PRIVATE NDEBUG)
 target_link_libraries(machine_cost_fuzz PRIVATE machine_counted pando_admission)
 target_link_options(machine_cost_fuzz PRIVATE
   LINKER:--wrap=__sanitizer_cov_trace_pc,--wrap=memcmp,--wrap=bcmp)
