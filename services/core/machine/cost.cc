@@ -135,7 +135,11 @@ uint64_t CostOfQuery(const State& state, const model::ReadMany& many) {
 }  // namespace
 
 uint64_t Machine::CostOf(const model::Command& command) const {
-  return std::visit([this](const auto& body) { return CostOfBody(state_, body); }, command.body);
+  const uint64_t cost =
+      std::visit([this](const auto& body) { return CostOfBody(state_, body); }, command.body);
+  // A changed node also changes the usage node of each quota above it. The nearest one is a
+  // constant part of touching the node, but quotas may be nested as deeply as paths.
+  return cost + state_.quotas().OuterQuotasMax(cost);
 }
 
 uint64_t Machine::CostOf(const model::Query& query) const {

@@ -63,6 +63,27 @@ TEST_F(EstimatesTest, CostCountsNodesAndData) {
   EXPECT_GE(Cost(model::Create{.path = "/a/b/c/d/e", .create_parents = true}), 5u);
 }
 
+TEST_F(EstimatesTest, CostCountsNestedQuotas) {
+  const auto set_quota = [this](const std::string& top) {
+    ASSERT_TRUE(Do(model::Create{.path = "/zookeeper/quota" + top + "/zookeeper_limits",
+                                 .create_parents = true})
+                    .ok());
+  };
+  session_ = Open();
+  const model::Set set = {.path = "/dir", .data = "x"};
+  for (int i = 0; i < 100; ++i) set_quota("/tenants/" + std::to_string(i));
+  EXPECT_EQ(Cost(set), 1u) << "Only one of these quotas can apply to a node.";
+
+  std::string top;
+  for (int i = 0; i < 50; ++i) set_quota(top += "/dir");
+  EXPECT_THAT(Cost(model::Set{.path = top, .data = "x"}), Between(50, 60));
+  EXPECT_THAT(Cost(model::CloseSession{session_}), Between(50, 60));
+  EXPECT_THAT(Cost(Times(1'000, set)), Between(1'000, 1'200)) << "Each quota counts once.";
+
+  ASSERT_TRUE(Do(model::Delete{.path = "/zookeeper/quota/dir", .recursive = true}).ok());
+  EXPECT_EQ(Cost(set), 1u);
+}
+
 TEST_F(EstimatesTest, CostCountsWhatTransactionWritesAgain) {
   model::Transaction transaction = Times(20, model::SetAcl{.path = "/a"});
   transaction.then_operations[0] = model::Create{.path = "/a", .data = std::string(102'400, 'x')};

@@ -16,6 +16,8 @@ std::string_view TakeComponent(std::string_view* path) {
   return name;
 }
 
+int64_t DepthOf(std::string_view path) { return std::ranges::count(path, '/'); }
+
 }  // namespace
 
 std::vector<Quotas::Branch*> Quotas::Along(std::string_view path) const {
@@ -48,6 +50,11 @@ std::string_view Quotas::InnermostOf(std::string_view path) const {
   return along.back()->top;
 }
 
+uint64_t Quotas::OuterQuotasMax(uint64_t nodes) const {
+  // No two quotas that apply to the same node are at the same depth.
+  return empty() ? 0 : std::min(count_, nodes * (count_by_depth_.size() - 1));
+}
+
 void Quotas::Put(std::string_view path, const Limits& limits) {
   CHECK(path != "/");
   Branch* at = &root_;
@@ -55,6 +62,10 @@ void Quotas::Put(std::string_view path, const Limits& limits) {
     std::unique_ptr<Branch>& child = at->children[std::string(TakeComponent(&rest))];
     if (child == nullptr) child = std::make_unique<Branch>();
     at = child.get();
+  }
+  if (at->top.empty()) {
+    ++count_;
+    ++count_by_depth_[DepthOf(path)];
   }
   at->top = path;
   at->limits = limits;
@@ -64,6 +75,10 @@ void Quotas::Erase(std::string_view path) {
   std::vector<Branch*> along = Along(path);
   if (along.empty() || along.back()->top != path) return;
   const std::string top = std::exchange(along.back()->top, {});  // `path` may be a view of it
+  --count_;
+  if (const int64_t depth = DepthOf(top); --count_by_depth_[depth] == 0) {
+    count_by_depth_.erase(depth);
+  }
   for (path = top; !along.empty() && along.back()->top.empty() && along.back()->children.empty();
        path = model::ParentPath(path)) {
     along.pop_back();
@@ -74,7 +89,7 @@ void Quotas::Erase(std::string_view path) {
 std::string_view Quotas::Exceeded(std::string_view path, int64_t nodes, int64_t bytes,
                                   UsageAbove usage_above, bool only_nearest) const {
   const std::vector<Branch*> along = Along(path);
-  int64_t levels = std::count(path.begin(), path.end(), '/') - std::ssize(along);
+  int64_t levels = DepthOf(path) - std::ssize(along);
   for (auto branch = along.rbegin(); branch != along.rend(); ++branch, ++levels) {
     if ((*branch)->top.empty()) continue;
     const Limits& limits = (*branch)->limits;

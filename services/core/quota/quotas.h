@@ -34,6 +34,9 @@ class Quotas {
   // Returns the one of these that has no other quota below it; empty if there is none. All paths
   // within it have the same quotas.
   std::string_view InnermostOf(std::string_view path) const;
+  // Returns at most how many quotas apply to any `nodes` nodes, apart from the nearest quota of
+  // each node. It takes constant time.
+  uint64_t OuterQuotasMax(uint64_t nodes) const;
 
   void Put(std::string_view path, const Limits& limits);
   // Has no effect if there is none.
@@ -56,6 +59,9 @@ class Quotas {
   std::vector<Branch*> Along(std::string_view path) const;
 
   Branch root_;
+  uint64_t count_ = 0;
+  // The number of quotas at each depth of the tree that has any.
+  absl::btree_map<int64_t, uint64_t> count_by_depth_;
 };
 
 }  // namespace pando::quota
