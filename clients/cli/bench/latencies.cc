@@ -12,7 +12,7 @@ namespace pando::load {
 //   ns = 1xxxxx…  with e bits below the leading kStepsLog2 + 1 ones  →  bucket e * kSteps + 1xxxxx
 size_t Latencies::BucketOf(uint64_t ns) {
   if (ns < kSteps) return static_cast<size_t>(ns);
-  const size_t exponent = std::bit_width(ns) - 1 - kStepsLog2;
+  const size_t exponent = static_cast<size_t>(std::bit_width(ns)) - 1 - kStepsLog2;
   return exponent * kSteps + static_cast<size_t>(ns >> exponent);
 }
 
