@@ -16,10 +16,13 @@ SANITIZED = "SANITIZER" in os.environ  # set by scripts/sanitize
 def clean_environment():
     """Returns the environment without the variables that set options of servers and clients.
 
+    It also leaves out MAKEFLAGS, through which a `make` in a test would get the ARGS of the `make`
+    that runs the test.
+
     The size of log segments is kept. Each new server writes two segments of zeros, so ctest makes
     them small: otherwise hundreds of servers would keep the disk busy for minutes."""
     return {name: value for name, value in os.environ.items()
-            if not name.startswith("PANDO_") or name == "PANDO_WAL_SEGMENT_BYTES"}
+            if not name.startswith(("PANDO_", "MAKEFLAGS")) or name == "PANDO_WAL_SEGMENT_BYTES"}
 
 
 def _hold_ports(count):
