@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import pathlib
 import subprocess
 import tarfile
@@ -12,7 +13,9 @@ from harness import api
 from harness import zookeeper_client as zk
 from fixture_servers import running
 
-ARCHIVES = sorted((pathlib.Path(__file__).parent / "fixtures").glob("format-*.tar.xz"))
+SHARD = slice(int(os.environ.get("SHARD_INDEX", "0")), None,
+              int(os.environ.get("TOTAL_SHARDS", "1")))
+ARCHIVES = sorted((pathlib.Path(__file__).parent / "fixtures").glob("format-*.tar.xz"))[SHARD]
 
 
 def run(*command):
