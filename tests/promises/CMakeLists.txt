@@ -8,11 +8,11 @@ endforeach()
 
 # With a sanitizer, one test cannot open all fixtures within its time limit, so they are divided among shards.
 if(PANDO_SANITIZE)
-  set_property(TEST promises_stored_data APPEND PROPERTY ENVIRONMENT TOTAL_SHARDS=4 SHARD_INDEX=0)
+  set_property(TEST promises_stored_data APPEND PROPERTY ENVIRONMENT PANDO_TOTAL_SHARDS=4 PANDO_SHARD_INDEX=0)
   foreach(shard RANGE 1 3)
     set(name promises_stored_data_shard_${shard})
     pando_test(${name} WEIGHT 2 LABELS promises COMMAND ${Python3_EXECUTABLE} stored_data_test.py)
-    set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT TOTAL_SHARDS=4 SHARD_INDEX=${shard})
+    set_property(TEST ${name} APPEND PROPERTY ENVIRONMENT PANDO_TOTAL_SHARDS=4 PANDO_SHARD_INDEX=${shard})
     set_tests_properties(${name} PROPERTIES RESOURCE_LOCK fixture_ports COST 100)
   endforeach()
 endif()

@@ -13,8 +13,8 @@ from harness import api
 from harness import zookeeper_client as zk
 from fixture_servers import running
 
-SHARD = slice(int(os.environ.get("SHARD_INDEX", "0")), None,
-              int(os.environ.get("TOTAL_SHARDS", "1")))
+SHARD = slice(int(os.environ.get("PANDO_SHARD_INDEX", "0")), None,
+              int(os.environ.get("PANDO_TOTAL_SHARDS", "1")))
 ARCHIVES = sorted((pathlib.Path(__file__).parent / "fixtures").glob("format-*.tar.xz"))[SHARD]
 
 
