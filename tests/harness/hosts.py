@@ -124,6 +124,10 @@ class HostsCase(TestCase):
         self.pando("init", *names, f"--base-port={self.port}", *options)
         self.install()
         self.admin("bootstrap")
+        # The command ends when the ensemble serves, which takes only a majority of its servers.
+        for name in names:
+            endpoint = f"--endpoints={name}:{self.port}"
+            wait_until(lambda at=endpoint: self.admin(at, "health", status=None), f"{name} to serve")
 
     def rotate(self, *options):
         wait_until(lambda: self.pando("rotate-ca", "--timeout=5s", *options, status=None), "a step")

@@ -313,6 +313,11 @@ bool PutSecuringChanges(Site* site, Securing stage) {
     }
     const Settings changes = SecuringChanges(folder, host.name, now, stage);
     if (changes.empty()) continue;
+    if (server != site->running->servers.end() && !server->second.description.ok()) {
+      Note(absl::StrCat("server ", id, " has not reported its settings, so its folder assumes ",
+                        "those of the others, and installing it restarts that server: ",
+                        server->second.description.status().message()));
+    }
     PutChanges(&folder, id, changes);
     has_changes = true;
   }

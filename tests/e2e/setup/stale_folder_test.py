@@ -72,6 +72,23 @@ class StaleFolders(HostsCase):
         self.assertFalse(self.gets_in(old, self.hosts[0]))
         self.assertEqual([host.process for host in self.hosts], processes)
 
+    def test_a_new_folder_names_the_server_whose_settings_it_has_assumed(self):
+        self.found(3)
+        first, second, silent = self.hosts
+        shutil.rmtree(self.dir)
+        silent.stop()
+        said = self.pando("init", "--adopt", "--profile", first.root / "etc/pando/admin.profile")
+        self.assertRegex(said, "server 3 has not reported its settings.* installing it restarts")
+        self.assertEqual(said.count("has not reported"), 1, said)
+        silent.start()
+        before = [host.process for host in self.hosts]
+        self.install()
+        self.assertEqual([first.process, second.process], before[:2])
+        self.assertIsNot(silent.process, before[2])
+        self.rotate()
+        self.rotate()
+        self.await_clean_report()
+
 
 if __name__ == "__main__":
     harness.main()
