@@ -469,6 +469,30 @@ TEST_F(LargeSessionsTest, ExpiryWaitsUntilTheOneBeforeIsStored) {
   EXPECT_GE(server_.gauges().stored, first);
 }
 
+TEST_F(LargeSessionsTest, QuotasDoNotMakeSmallSessionsExpireOneByOne) {
+  constexpr size_t kNodes = 600;
+  model::Transaction set_quotas;
+  for (size_t i = 0; i < kNodes; ++i) {
+    const std::string top = (i % 2 == 0 ? "/other/" : "/other/deeper/") + std::to_string(i);
+    set_quotas.then_operations.emplace_back(model::Create{
+        .path = "/zookeeper/quota" + top + "/zookeeper_limits", .create_parents = true});
+  }
+  ASSERT_TRUE(Do(set_quotas).ok());
+  model::Transaction create;
+  create.then_operations.assign(
+      kNodes, model::Create{.path = "/e", .kind = model::NodeKind::kEphemeral, .sequential = true});
+  for (int i = 0; i < 3; ++i) {
+    OpenSession(60'000);
+    ASSERT_TRUE(Do(create).ok());
+    session_ = {};
+  }
+  Restart();  // All sessions now expire at the same moment.
+  schedule_.RunFor(seconds(10));
+  const model::Revision before = server_.gauges().applied;
+  RunUntilSessionsAre(0);
+  EXPECT_EQ(server_.gauges().applied, before + 1) << "One command ends all three sessions.";
+}
+
 TEST_F(RequestsTest, RestartRenewsSessions) {
   OpenSession(2'000);
   Do(model::Create{.path = "/e", .kind = model::NodeKind::kEphemeral});

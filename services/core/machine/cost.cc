@@ -134,9 +134,12 @@ uint64_t CostOfQuery(const State& state, const model::ReadMany& many) {
 
 }  // namespace
 
+uint64_t Machine::CostWithoutQuotas(const model::Command& command) const {
+  return std::visit([this](const auto& body) { return CostOfBody(state_, body); }, command.body);
+}
+
 uint64_t Machine::CostOf(const model::Command& command) const {
-  const uint64_t cost =
-      std::visit([this](const auto& body) { return CostOfBody(state_, body); }, command.body);
+  const uint64_t cost = CostWithoutQuotas(command);
   // A changed node also changes the usage node of each quota above it. The nearest one is a
   // constant part of touching the node, but quotas may be nested as deeply as paths.
   return cost + state_.quotas().OuterQuotasMax(cost);

@@ -119,6 +119,9 @@ class Machine {
   // does 1 KiB of data.
   uint64_t CostOf(const model::Command& command) const;
   uint64_t CostOf(const model::Query& query) const;
+  // Like CostOf, but leaves out the work for nested quotas. The bound on that work also grows with
+  // quotas elsewhere in the tree, so use this for decisions that make a command wait.
+  uint64_t CostWithoutQuotas(const model::Command& command) const;
   // About how many bytes the command's operations add to Counts::tree_bytes; 0 if they add none.
   uint64_t GrowthOf(const model::Command& command) const;
   // Returns true for a transaction whose branches each free at least as much as they add, if it is

@@ -277,7 +277,8 @@ void Leadership::ExpireLargeSessions() {
 }
 
 uint64_t Leadership::CostOfEnding(model::SessionId session) const {
-  return ctx_.state.machine().CostOf(model::Command{.body = model::CloseSession{session}});
+  return ctx_.state.machine().CostWithoutQuotas(
+      model::Command{.body = model::CloseSession{session}});
 }
 
 // The message also has the session id in hexadecimal, because ZooKeeper's clients log it that way.

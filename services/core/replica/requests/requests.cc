@@ -358,7 +358,7 @@ uint64_t Requests::CostOfLongClose(const model::Command& command) const {
       !std::holds_alternative<model::ExpireSessions>(command.body)) {
     return 0;
   }
-  const uint64_t cost = ctx_.state.machine().CostOf(command);
+  const uint64_t cost = ctx_.state.machine().CostWithoutQuotas(command);
   return cost >= ctx_.options.long_job_cost ? cost : 0;
 }
 

@@ -28,7 +28,7 @@ namespace pando::replica {
 
 class SessionEndPace {
  public:
-  // The budget, in the unit of Machine::CostOf. The last end may exceed it.
+  // The budget, in the unit of Machine::CostWithoutQuotas. The last end may exceed it.
   static constexpr uint64_t kCostMax = 50'000;
   // Sessions must end even if the disk is full or hangs.
   static constexpr base::Duration kWaitMax = std::chrono::seconds(5);
