@@ -105,6 +105,19 @@ std::string RivalsText(const RecoveryPlan& plan) {
   return text;
 }
 
+// A survivor is silent for a moment while an interrupted recovery restarts it.
+absl::Status NoSurvivorError(const Survey& survey) {
+  const std::string silent =
+      survey.silent.empty()
+          ? ""
+          : absl::StrCat(", but there is no answer from ", absl::StrJoin(survey.silent, ", "),
+                         ", which may have it. Start every server, and try again");
+  return absl::FailedPreconditionError(
+      absl::StrCat("no server that answers has the ensemble's data", silent,
+                   ". Be sure to name all servers in --endpoints. Only if none has the data, "
+                   "restore a backup (docs/disaster-recovery.md)"));
+}
+
 }  // namespace
 
 bool RecoveryPlan::HasSameEffect(const RecoveryPlan& other) const {
@@ -132,11 +145,7 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& whole_survey,
                      "`pando restore FILE`, or start those servers on empty directories"));
   }
   Census census = TakeCensus(survey);
-  if (census.newest == nullptr) {
-    return absl::FailedPreconditionError(
-        "no server that answers has the ensemble's data: name all servers in --endpoints. If none "
-        "has it, restore a backup (docs/disaster-recovery.md)");
-  }
+  if (census.newest == nullptr) return NoSurvivorError(survey);
   for (const Survey::Answer* one : survey.OfEnsemble()) {
     if (one->status.leader_id() != 0) return PlanBesideLeader(survey, *one, std::move(plan));
     PANDO_RETURN_IF_ERROR(CheckSurvivor(*one));

@@ -54,10 +54,14 @@ class Surveyor {
     }
   }
 
-  // Waits for the open questions, and appends their answers in the order in which they were asked.
-  void Collect(std::vector<Survey::Answer>* answers) {
-    for (auto& question : std::exchange(questions_, {})) {
-      if (auto answer = question.get()) answers->push_back(*std::move(answer));
+  // Waits for the open questions, and appends their results in the order in which they were asked.
+  void Collect(Survey* survey) {
+    for (auto& [address, question] : std::exchange(questions_, {})) {
+      if (auto answer = question.get()) {
+        survey->answers.push_back(*std::move(answer));
+      } else {
+        survey->silent.push_back(address);
+      }
     }
   }
 
@@ -67,15 +71,16 @@ class Surveyor {
     if (answer.address.empty() || !asked_.insert(answer.address).second) return;
     ConnectionOptions options = OptionsForAnyServer(connection_, answer);
     options.timeout = time_max_;
-    questions_.push_back(std::async(std::launch::async, [options, filled = answer]() mutable {
+    auto question = std::async(std::launch::async, [options, filled = answer]() mutable {
       return AskStatusAt(options, &filled.status).ok() ? std::optional(filled) : std::nullopt;
-    }));
+    });
+    questions_.emplace_back(answer.address, std::move(question));
   }
 
   const Connection& connection_;
   const std::chrono::milliseconds time_max_;
   std::set<std::string> asked_;
-  std::vector<std::future<std::optional<Survey::Answer>>> questions_;
+  std::vector<std::pair<std::string, std::future<std::optional<Survey::Answer>>>> questions_;
 };
 
 }  // namespace
@@ -94,7 +99,7 @@ Survey TakeSurvey(const Connection& connection, const v1::StatusResponse& first,
   surveyor.AskEndpoints();
   surveyor.AskMembersOf(first);
   Survey survey{.cluster = first.header().cluster_id(), .answers = {}};
-  surveyor.Collect(&survey.answers);
+  surveyor.Collect(&survey);
   // `first` is older than the other answers, so it is used only if its server gave no newer one.
   const bool has_answered_again =
       std::any_of(survey.answers.begin(), survey.answers.end(), [&](const Survey::Answer& answer) {
@@ -109,7 +114,7 @@ Survey TakeSurvey(const Connection& connection, const v1::StatusResponse& first,
   }
   // The first server may have known no members, or not all of them.
   for (const Survey::Answer* answer : survey.OfEnsemble()) surveyor.AskMembersOf(answer->status);
-  surveyor.Collect(&survey.answers);
+  surveyor.Collect(&survey);
   return survey;
 }
 

@@ -38,6 +38,8 @@ struct Survey {
   uint64_t cluster = 0;
   // A server has one answer for each address at which it was found.
   std::vector<Answer> answers;
+  // These addresses were asked, and gave no answer.
+  std::vector<std::string> silent = {};
 };
 
 // Asks all addresses of the endpoints and all members of the ensemble, in parallel. Each has

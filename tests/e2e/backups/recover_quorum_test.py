@@ -105,6 +105,21 @@ class LostMajority(RecoveryCase):
                                self.folder / "old")
         self.assertEqual(json.loads(saved.stdout)["cluster_id"], old)
 
+    def test_a_survivor_that_does_not_answer_is_named_before_a_backup(self):
+        ensemble = self.filled(self.ensemble())
+        survivor, *emptied = ensemble.servers.values()
+        survivor.kill()
+        wipe(*emptied)
+        for server in emptied:
+            server.spawn()
+        self.refuses(ensemble, f"no answer from {survivor.endpoint}, which may have it", "--yes")
+
+        survivor.spawn()
+        self.refuses(ensemble, "even if they were acknowledged")
+        done = self.recover(ensemble, PATIENT)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assert_whole(ensemble)
+
     def test_an_empty_server_at_a_new_address_is_no_proof_that_the_old_one_is_lost(self):
         ensemble = self.filled(self.ensemble())
         survivor, *down = ensemble.servers.values()
