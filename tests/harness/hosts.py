@@ -127,7 +127,8 @@ class HostsCase(TestCase):
         # The command ends when the ensemble serves, which takes only a majority of its servers.
         for name in names:
             endpoint = f"--endpoints={name}:{self.port}"
-            wait_until(lambda at=endpoint: self.admin(at, "health", status=None), f"{name} to serve")
+            wait_until(lambda endpoint=endpoint: self.admin(endpoint, "health", status=None),
+                       f"{name} to serve")
 
     def rotate(self, *options):
         wait_until(lambda: self.pando("rotate-ca", "--timeout=5s", *options, status=None), "a step")
