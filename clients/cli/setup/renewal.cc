@@ -28,15 +28,17 @@ absl::Status IssueAndFinish(Site* site, const std::string& before, std::string a
 // Fails unless each member admits a client that `signer` has signed, and presents a certificate of
 // one of the CAs in `trusted`. On Kubernetes, a member that is down is left out, because its pod
 // gets the newest Secrets when it returns. A host has only the files that somebody has installed.
-absl::Status ProbeMembers(const Site& site, Issuer* signer, const std::string& trusted) {
-  absl::StatusOr<ConnectionOptions> options = site.AdminOptions(signer, trusted);
+// The answers replace the members' descriptions, because a member that was still loading its new
+// files when the command began has none.
+absl::Status ProbeMembers(Site* site, Issuer* signer, const std::string& trusted) {
+  absl::StatusOr<ConnectionOptions> options = site->AdminOptions(signer, trusted);
   if (!options.ok()) return options.status();
   options->linearizable = false;
   std::vector<std::string> addresses = options->endpoints;
-  if (site.running != nullptr) {
+  if (site->running != nullptr) {
     addresses.clear();
-    for (const auto& [id, server] : site.running->servers) {
-      if (server.description.ok() || !site.folder.layout.IsOnKubernetes())
+    for (const auto& [id, server] : site->running->servers) {
+      if (server.description.ok() || !site->folder.layout.IsOnKubernetes())
         addresses.push_back(server.member.addresses().client());
     }
   }
@@ -47,13 +49,17 @@ absl::Status ProbeMembers(const Site& site, Issuer* signer, const std::string& t
     if (absl::IsUnimplemented(server.status())) continue;
     // The handshake cannot tell apart two CAs below one root.
     if (server.ok() && HasCa(server->peer_cas(), *signer) &&
-        (site.folder.trust.next || HasCa(server->certificate(), *signer))) {
+        (site->folder.trust.next || HasCa(server->certificate(), *signer))) {
+      if (site->running != nullptr) {
+        const auto member = site->running->servers.find(server->header().server_id());
+        if (member != site->running->servers.end()) member->second.description = server;
+      }
       continue;
     }
     return absl::FailedPreconditionError(
         absl::StrCat("nothing was changed, because ", base::SplitHostPort(address).host,
                      " has not shown that it has the previous step: ",
-                     DeliveryOf(site.folder).if_server_is_behind,
+                     DeliveryOf(site->folder).if_server_is_behind,
                      server.ok() ? "" : absl::StrCat(" (", server.status().message(), ")")));
   }
   return absl::OkStatus();
@@ -77,7 +83,7 @@ absl::Status TrustNewCa(EnsembleFolder* folder, const OwnCa& own) {
 
 absl::Status SignWithNewCa(Site* site, Issuer* next) {
   Trust& trust = site->folder.trust;
-  PANDO_RETURN_IF_ERROR(ProbeMembers(*site, next, trust.ForClients()));
+  PANDO_RETURN_IF_ERROR(ProbeMembers(site, next, trust.ForClients()));
   const bool is_adopted = !trust.signing;
   if (trust.signing) trust.old = trust.signing->chain;
   trust.signing = std::exchange(trust.next, std::nullopt);
@@ -89,7 +95,7 @@ absl::Status SignWithNewCa(Site* site, Issuer* next) {
 
 absl::Status DropOldCa(Site* site) {
   Trust& trust = site->folder.trust;
-  PANDO_RETURN_IF_ERROR(ProbeMembers(*site, &trust.Signer(), trust.Signer().chain));
+  PANDO_RETURN_IF_ERROR(ProbeMembers(site, &trust.Signer(), trust.Signer().chain));
   trust.AddStep("drops", std::exchange(trust.old, ""));
   return absl::OkStatus();
 }

@@ -1,6 +1,8 @@
 """Tests that the set-up commands trust the running ensemble over an outdated folder."""
 
+import concurrent.futures
 import shutil
+import socket
 
 import harness
 from harness.hosts import REFUSED, USAGE, HostsCase
@@ -70,6 +72,26 @@ class StaleFolders(HostsCase):
         self.await_clean_report()
         self.using("apps/shop", "--tls-server-name=zk.example", "stat", "/with-the-old")
         self.assertFalse(self.gets_in(old, self.hosts[0]))
+        self.assertEqual([host.process for host in self.hosts], processes)
+
+    def test_a_server_that_answers_late_in_a_rotation_needs_no_restart(self):
+        self.found(3)
+        late = self.hosts[2]
+        shutil.rmtree(self.dir)
+        self.pando("init", "--adopt", "--profile", late.root / "etc/pando/admin.profile")
+        self.install()
+        late.stop()
+        harness.wait_until(lambda: self.admin("create", "/a", status=None), "the new profile")
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            # This socket fails the command's first question, and the server gets the later ones.
+            with socket.create_server((late.name, self.port)) as absent:
+                absent.settimeout(harness.DEADLINE_S)
+                rotation = pool.submit(self.pando, "rotate-ca")
+                absent.accept()[0].close()
+            late.start()
+            self.assertNotIn("has not reported", rotation.result())
+        processes = [host.process for host in self.hosts]
+        self.install()
         self.assertEqual([host.process for host in self.hosts], processes)
 
     def test_a_new_folder_names_the_server_whose_settings_it_has_assumed(self):
