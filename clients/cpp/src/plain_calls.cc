@@ -53,7 +53,7 @@ absl::StatusOr<bool> Session::Exists(std::string path, CallOptions options) {
   v1::GetRequest request;
   request.set_path(std::move(path));
   request.set_without_data(true);
-  const absl::Status status = Get(std::move(request), options).status();
+  absl::Status status = Get(std::move(request), options).status();
   if (!status.ok() && ReasonOf(status) != Reason::kNoNode) return status;
   return status.ok();
 }
