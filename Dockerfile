@@ -39,7 +39,7 @@ RUN if [ -e /out/pandod ]; then \
   fi
 
 FROM ${BASE} AS programs
-ARG VERSION=0.6.0
+ARG VERSION=0.7.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="Pando" \
       org.opencontainers.image.description="A coordination service, whose servers replicate a tree of small nodes" \

@@ -1,11 +1,11 @@
-# Three servers on one machine, for tests. Build the image first: docker build -t pando:0.6.0 .
+# Three servers on one machine, for tests. Build the image first: docker build -t pando:0.7.0 .
 #   docker compose up --detach
 #   docker compose exec pando-1 pando bootstrap    # only once, on new volumes
 #   docker compose exec pando-1 pando status
 # Then put the line PANDO_CLUSTER_ID=ID, with the id that these commands print, into a file .env beside this one.
 # The ports are published only on loopback, because anyone who can reach them can read and write everything.
 x-server: &server
-  image: ${PANDO_IMAGE:-pando:0.6.0}
+  image: ${PANDO_IMAGE:-pando:0.7.0}
   # Docker ignores the exit status. After 65, 70 or 78 a restart does not help: stop the service (docs/operations.md).
   restart: unless-stopped
   user: "65532:65532"

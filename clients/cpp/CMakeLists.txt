@@ -7,7 +7,7 @@
 # Inside Pando's own build, which also runs its tests, it
 # uses the existing stubs.
 cmake_minimum_required(VERSION 4.4)
-project(PandoClient VERSION 0.6.0 LANGUAGES CXX
+project(PandoClient VERSION 0.7.0 LANGUAGES CXX
   DESCRIPTION "Client for Pando: sessions, watches, locks, elections, registrations and caches")
 
 set(PANDO_PROTOS_DIR ${CMAKE_CURRENT_SOURCE_DIR}/../../protos CACHE PATH "Where pando/v1/*.proto are")

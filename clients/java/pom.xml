@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>pando</groupId>
   <artifactId>pando-client</artifactId>
-  <version>0.6.0</version>
+  <version>0.7.0</version>
   <name>Pando client</name>
   <description>Client of Pando: a replicated tree of small nodes</description>
   <licenses>

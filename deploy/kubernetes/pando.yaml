@@ -9,9 +9,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
 spec:
   podSelector:
     matchLabels:
@@ -58,9 +58,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -80,9 +80,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
 spec:
   type: ClusterIP
   selector:
@@ -105,9 +105,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
 spec:
   type: ClusterIP
   selector:
@@ -130,9 +130,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
     app.kubernetes.io/component: peers
 spec:
   type: ClusterIP
@@ -164,9 +164,9 @@ metadata:
   labels:
     app.kubernetes.io/name: pando
     app.kubernetes.io/instance: "pando"
-    app.kubernetes.io/version: "0.6.0"
+    app.kubernetes.io/version: "0.7.0"
     app.kubernetes.io/managed-by: Helm
-    helm.sh/chart: "pando-0.6.0"
+    helm.sh/chart: "pando-0.7.0"
   annotations:
     pando/initial-replicas: "3"
     pando/volume: "10Gi"
@@ -254,7 +254,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: pandod
-          image: "pando:0.6.0"
+          image: "pando:0.7.0"
           imagePullPolicy: IfNotPresent
           command: [/bin/sh, -euc]
           args:

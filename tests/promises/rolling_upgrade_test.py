@@ -117,7 +117,8 @@ takes_a_newer_request = {"0.1.0": takes_a_long_multi,
                          "0.2.0": takes_a_future_voter,
                          "0.3.0": lets_a_session_remove_its_node,
                          "0.4.0": accepts_shared_data,
-                         "0.5.0": refuses_an_unknown_recipe}[os.environ["RELEASE"]]
+                         "0.5.0": refuses_an_unknown_recipe,
+                         "0.6.0": None}[os.environ["RELEASE"]]
 
 
 def assert_old_version(server):
