@@ -51,9 +51,10 @@ const (
 type Consistency int32
 
 const (
-	// Same as LOCAL.
+	// The state this server has applied, no older than the header's min_revision. A server that does
+	// not serve, for example because it is cut off from the leader, fails with NO_LEADER.
 	Consistency_CONSISTENCY_UNSPECIFIED Consistency = 0
-	// The state this server has applied, no older than the header's min_revision.
+	// The same, but a server that is cut off answers too, so the state may be of any age.
 	Consistency_CONSISTENCY_LOCAL Consistency = 1
 	// At least every write committed on any server when the request arrived. Costs one round trip
 	// between the servers.
@@ -270,7 +271,8 @@ const (
 	Reason_REASON_NO_LEADER Reason = 17
 	// This server did not reach min_revision in time: try another server. [UNAVAILABLE]
 	Reason_REASON_BEHIND Reason = 18
-	// start_revision is older than the change log. [OUT_OF_RANGE]
+	// The server does not have the changes since start_revision, or since the first page of a list.
+	// [OUT_OF_RANGE]
 	Reason_REASON_COMPACTED Reason = 19
 	// The server, or the session's share of its resources, is exhausted: retry later.
 	// [RESOURCE_EXHAUSTED]
@@ -281,6 +283,9 @@ const (
 	Reason_REASON_WRONG_CLUSTER Reason = 22
 	// Another membership change is in progress. [FAILED_PRECONDITION]
 	Reason_REASON_CONFIG_IN_PROGRESS Reason = 23
+	// The request is a retry of a transaction that was applied, and the data that its reads returned
+	// was too large to keep. Do not run the transaction again. [DATA_LOSS]
+	Reason_REASON_RESPONSE_LOST Reason = 24
 )
 
 // Enum value maps for Reason.
@@ -310,6 +315,7 @@ var (
 		21: "REASON_TIMEOUT",
 		22: "REASON_WRONG_CLUSTER",
 		23: "REASON_CONFIG_IN_PROGRESS",
+		24: "REASON_RESPONSE_LOST",
 	}
 	Reason_value = map[string]int32{
 		"REASON_UNSPECIFIED":                0,
@@ -336,6 +342,7 @@ var (
 		"REASON_TIMEOUT":                    21,
 		"REASON_WRONG_CLUSTER":              22,
 		"REASON_CONFIG_IN_PROGRESS":         23,
+		"REASON_RESPONSE_LOST":              24,
 	}
 )
 
@@ -947,7 +954,7 @@ const file_pando_v1_common_proto_rawDesc = "" +
 	"\x10PERMISSION_WRITE\x10\x02\x12\x15\n" +
 	"\x11PERMISSION_CREATE\x10\x04\x12\x15\n" +
 	"\x11PERMISSION_DELETE\x10\b\x12\x14\n" +
-	"\x10PERMISSION_ADMIN\x10\x10*\xde\x04\n" +
+	"\x10PERMISSION_ADMIN\x10\x10*\xf8\x04\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x12\n" +
 	"\x0eREASON_NO_NODE\x10\x01\x12\x16\n" +
@@ -973,7 +980,8 @@ const file_pando_v1_common_proto_rawDesc = "" +
 	"\x11REASON_OVERLOADED\x10\x14\x12\x12\n" +
 	"\x0eREASON_TIMEOUT\x10\x15\x12\x18\n" +
 	"\x14REASON_WRONG_CLUSTER\x10\x16\x12\x1d\n" +
-	"\x19REASON_CONFIG_IN_PROGRESS\x10\x17B\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
+	"\x19REASON_CONFIG_IN_PROGRESS\x10\x17\x12\x18\n" +
+	"\x14REASON_RESPONSE_LOST\x10\x18B\x14P\x01Z\x10pando/v1;pandov1b\x06proto3"
 
 var (
 	file_pando_v1_common_proto_rawDescOnce sync.Once

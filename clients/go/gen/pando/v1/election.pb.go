@@ -39,7 +39,9 @@ type CampaignRequest struct {
 	// Data that others see of the candidate, such as its address. At most 64 KiB.
 	Data []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
 	// See LockRequest.claim_id.
-	ClaimId       int64 `protobuf:"varint,5,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
+	ClaimId int64 `protobuf:"varint,5,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
+	// See LockRequest.keep_place.
+	KeepPlace     bool `protobuf:"varint,6,opt,name=keep_place,json=keepPlace,proto3" json:"keep_place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -107,6 +109,13 @@ func (x *CampaignRequest) GetClaimId() int64 {
 		return x.ClaimId
 	}
 	return 0
+}
+
+func (x *CampaignRequest) GetKeepPlace() bool {
+	if x != nil {
+		return x.KeepPlace
+	}
+	return false
 }
 
 // Confirms that the caller is elected.
@@ -590,13 +599,15 @@ var File_pando_v1_election_proto protoreflect.FileDescriptor
 
 const file_pando_v1_election_proto_rawDesc = "" +
 	"\n" +
-	"\x17pando/v1/election.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\xc6\x01\n" +
+	"\x17pando/v1/election.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\xe5\x01\n" +
 	"\x0fCampaignRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
 	"\x0fwait_timeout_ms\x18\x03 \x01(\x03H\x00R\rwaitTimeoutMs\x88\x01\x01\x12\x12\n" +
 	"\x04data\x18\x04 \x01(\fR\x04data\x12\x19\n" +
-	"\bclaim_id\x18\x05 \x01(\x03R\aclaimIdB\x12\n" +
+	"\bclaim_id\x18\x05 \x01(\x03R\aclaimId\x12\x1d\n" +
+	"\n" +
+	"keep_place\x18\x06 \x01(\bR\tkeepPlaceB\x12\n" +
 	"\x10_wait_timeout_ms\"\x90\x01\n" +
 	"\x10CampaignResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12%\n" +

@@ -107,7 +107,12 @@ type LockRequest struct {
 	// Chosen by the client for one acquisition, positive and never used again in the session. Each
 	// claim has its own place, so that threads of one session exclude each other. 0: the session's
 	// one place.
-	ClaimId       int64 `protobuf:"varint,7,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
+	ClaimId int64 `protobuf:"varint,7,opt,name=claim_id,json=claimId,proto3" json:"claim_id,omitempty"`
+	// The place stays in the queue if the call is cancelled or its deadline passes. The caller gives
+	// it up with Unlock, or by letting wait_timeout_ms pass. Such a call can be repeated at intervals
+	// without a write, so that the caller does not wait for ever on a server that has fallen silent.
+	// All attempts of a claim must agree on this field.
+	KeepPlace     bool `protobuf:"varint,8,opt,name=keep_place,json=keepPlace,proto3" json:"keep_place,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -189,6 +194,13 @@ func (x *LockRequest) GetClaimId() int64 {
 		return x.ClaimId
 	}
 	return 0
+}
+
+func (x *LockRequest) GetKeepPlace() bool {
+	if x != nil {
+		return x.KeepPlace
+	}
+	return false
 }
 
 // An acquired lock.
@@ -626,7 +638,7 @@ var File_pando_v1_lock_proto protoreflect.FileDescriptor
 
 const file_pando_v1_lock_proto_rawDesc = "" +
 	"\n" +
-	"\x13pando/v1/lock.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\x84\x02\n" +
+	"\x13pando/v1/lock.proto\x12\bpando.v1\x1a\x15pando/v1/common.proto\"\xa3\x02\n" +
 	"\vLockRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12+\n" +
@@ -634,7 +646,9 @@ const file_pando_v1_lock_proto_rawDesc = "" +
 	"\x04data\x18\x04 \x01(\fR\x04data\x12&\n" +
 	"\x04mode\x18\x05 \x01(\x0e2\x12.pando.v1.LockModeR\x04mode\x12\x18\n" +
 	"\apermits\x18\x06 \x01(\x05R\apermits\x12\x19\n" +
-	"\bclaim_id\x18\a \x01(\x03R\aclaimIdB\x12\n" +
+	"\bclaim_id\x18\a \x01(\x03R\aclaimId\x12\x1d\n" +
+	"\n" +
+	"keep_place\x18\b \x01(\bR\tkeepPlaceB\x12\n" +
 	"\x10_wait_timeout_ms\"\x8c\x01\n" +
 	"\fLockResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x12%\n" +

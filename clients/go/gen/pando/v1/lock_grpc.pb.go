@@ -51,7 +51,8 @@ type LockServiceClient interface {
 	// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
 	// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
-	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue
+	// unless it is retried within 5 s, or has keep_place.
 	// An attempt that got no answer could enter the queue after the release. To prevent that,
 	// number the claims 1, 2, 3 and so on, and send the metadata "pando-claim-ids: ascending" with
 	// Unlock. That claim, and those 4,096 or more below it, then get no new place, but NO_NODE.
@@ -128,7 +129,8 @@ type LockServiceServer interface {
 	// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
 	// or returns the same token if the session already holds the lock. If a call is cancelled or its
 	// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
-	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+	// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue
+	// unless it is retried within 5 s, or has keep_place.
 	// An attempt that got no answer could enter the queue after the release. To prevent that,
 	// number the claims 1, 2, 3 and so on, and send the metadata "pando-claim-ids: ascending" with
 	// Unlock. That claim, and those 4,096 or more below it, then get no new place, but NO_NODE.
