@@ -25,6 +25,7 @@ namespace pando::io {
 enum class Consistency : uint8_t {
   kLocal,         // reads the state that this server has applied
   kLinearizable,  // reads a state that includes everything committed before the request
+  kWhileServing,  // is like kLocal while the server serves, and like kLinearizable otherwise
 };
 
 // Renews a session's lease. Answered with a SessionResult: the granted timeout and the time left.
@@ -158,8 +159,8 @@ struct RequestBatch {
   // If this is not zero, a command without a deadline times out so long after it has got its
   // number. The time for which it waits before that does not count.
   base::Duration commit_timeout = {};
-  // The requests may have waited in a buffer for long, so they do not show that their client is
-  // still alive, and do not renew its session.
+  // The requests do not show that their client is still alive, so they do not renew its session.
+  // They may have waited in a buffer for long, or a port has made them for a call that waits.
   bool may_be_old = false;
   // The first requests of a connection. Their namespace is charged for what it cost to accept it.
   bool from_new_connection = false;

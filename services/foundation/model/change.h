@@ -27,6 +27,9 @@ struct Change {
   ChangeKind kind = ChangeKind::kCreated;
   // This and `rare` are absent in a change that was logged before format 3.
   std::optional<NodeKind> node_kind = std::nullopt;
+  // An ImportStat has set the Stat, so the Stat before the change cannot be derived from it. The
+  // change log does not keep this field.
+  bool has_imported_stat = false;
   std::string path;
   Stat stat;         // after the change; for kDeleted, the node's last state
   SharedBytes data;  // after the change; null for kDeleted
@@ -37,6 +40,9 @@ struct Change {
   std::shared_ptr<const Acl> parent_acl;
   // The node's namespace at this revision, or none. acl/membership.h says who may see the change.
   NamespaceId space;
+  // For a creation or a deletion, the parent's children_revision before it, or none if the parent
+  // never had a child. The change log does not keep this field.
+  Revision parent_children_revision;
 
   // The node before a change of its data or its deletion, so that the history can show a value that
   // was written before the change log begins. Absent once a command has kept kPreviousBytesMax.

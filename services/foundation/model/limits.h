@@ -64,6 +64,12 @@ inline constexpr size_t kSessionsMax = 1'000'000;
 inline constexpr size_t kEphemeralsPerSessionMax = 100'000;
 inline constexpr size_t kKeptRepliesMax = 1'024;
 inline constexpr size_t kKeptReplyBytesMax = 256 * kKiB;
+// The data that a transaction has read is kept with its reply up to the first of these sizes. The
+// other two limit that data for one session and for all; beyond them, the oldest data is dropped.
+// A change of these limits needs a new version of the state machine.
+inline constexpr size_t kKeptDataBytesMax = 256 * kKiB;
+inline constexpr size_t kKeptDataOfSessionBytesMax = 4 * kMiB;
+inline constexpr size_t kKeptDataOfAllBytesMax = 16 * kMiB;
 inline constexpr size_t kTokenBytes = 16;
 inline constexpr size_t kClientNameBytesMax = 256;
 // One page of an inspection: sessions, a session's ephemeral nodes, or watches.

@@ -52,7 +52,10 @@ inline constexpr uint32_t kStandInsVersion = 13;
 // Lets a session record the claims that it has released (Command::released_claim).
 inline constexpr uint32_t kReleasedClaimVersion = 14;
 
-inline constexpr uint32_t kNewestVersion = kReleasedClaimVersion;
+// Keeps the data that a transaction has read with its reply, so that a retry gets it too.
+inline constexpr uint32_t kKeptDataVersion = 15;
+
+inline constexpr uint32_t kNewestVersion = kKeptDataVersion;
 
 // The largest data and the longest path that a node can have in `version`.
 constexpr size_t ValueBytesMax(uint32_t version) {

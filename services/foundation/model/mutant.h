@@ -50,6 +50,8 @@ enum class Mutant : uint8_t {
   kReadBeforeNoop,
   kReadUnconfirmed,
   kMinRevisionIgnored,
+  kCutOffServerAnswers,
+  kPageOfLaterRevision,
   // Sessions, commands and watches.
   kLeasesCutShort,
   kLeaseGraceNotLogged,
@@ -59,6 +61,7 @@ enum class Mutant : uint8_t {
   kLocalClockApplied,
   kMovedSessionWrites,
   kRetryAppliedTwice,
+  kRetryLacksData,
   kFifoBroken,
   kEventsSkipped,
   kNamespaceEventLeaks,
@@ -66,6 +69,7 @@ enum class Mutant : uint8_t {
   kStandInOfAnotherDeleted,
   kPlacesShownToSorters,
   kLateAttemptJoins,
+  kKeptPlaceGivenUp,
   kCount,
 };
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "model/identities.h"
 #include "model/ids.h"
 #include "model/limits.h"
+#include "model/node.h"
 
 namespace pando::model {
 
@@ -24,6 +26,14 @@ struct List {
   std::string prefix;      // only names that start with it
   bool with_stat = false;
   bool with_data = false;
+
+  // What a later page needs to show the same state as the first page of its list.
+  struct FirstPage {
+    Revision revision;
+    Stat parent;
+    friend bool operator==(const FirstPage&, const FirstPage&) = default;
+  };
+  std::optional<FirstPage> first_page = std::nullopt;
 };
 inline size_t PageSizeOf(const List& list) {
   return list.page_size == 0 ? kListPageDefault : std::min<size_t>(list.page_size, kListPageMax);

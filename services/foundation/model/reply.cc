@@ -55,6 +55,8 @@ const char* ReasonName(Reason reason) {
       return "WRONG_CLUSTER";
     case Reason::kConfigInProgress:
       return "CONFIG_IN_PROGRESS";
+    case Reason::kResponseLost:
+      return "RESPONSE_LOST";
   }
   base::Fatal("a Reason outside its enumeration");
 }

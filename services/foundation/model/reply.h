@@ -52,6 +52,7 @@ enum class Reason : uint8_t {
   kTimeout = 21,
   kWrongCluster = 22,
   kConfigInProgress = 23,
+  kResponseLost = 24,
 };
 // Returns "NO_NODE" and so on, as spelled in api.md.
 const char* ReasonName(Reason reason);
@@ -104,7 +105,7 @@ struct TransactionResult {
   // The index of the operation that failed, if one did. The transaction then changed nothing, and
   // `results` ends with the failed operation. The reply has its error.
   std::optional<uint32_t> failed_operation;
-  // Reply to a repeated request: the data that its reads returned was not kept.
+  // True in a kept reply that lacks the data of its reads. A retry then gets kResponseLost.
   bool data_omitted = false;
   friend bool operator==(const TransactionResult&, const TransactionResult&) = default;
 };

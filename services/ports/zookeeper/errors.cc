@@ -45,6 +45,7 @@ ErrorCode CodeOf(Reason reason) {
     case Reason::kUnauthenticated:
     case Reason::kCompacted:
     case Reason::kWrongCluster:
+    case Reason::kResponseLost:
       break;
   }
   return ErrorCode::kSystemError;

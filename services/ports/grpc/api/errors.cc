@@ -67,6 +67,8 @@ constexpr std::array kRows = {
         "header.cluster_id is that of another ensemble"},
     Row{Reason::kConfigInProgress, StatusCode::FAILED_PRECONDITION, true,
         "another membership change is in progress: try again when it is done"},
+    Row{Reason::kResponseLost, StatusCode::DATA_LOSS, false,
+        "the transaction was applied, and the data that it read is gone"},
 };
 
 constexpr bool InOrder() {

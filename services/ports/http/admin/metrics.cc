@@ -69,7 +69,7 @@ static_assert(std::size(kTimings) == static_cast<size_t>(Timing::kTimingCount));
 const std::vector<std::string>& Reasons() {
   static const std::vector<std::string> reasons = [] {
     std::vector<std::string> names;
-    for (uint8_t i = 0; i <= static_cast<uint8_t>(model::Reason::kConfigInProgress); ++i) {
+    for (uint8_t i = 0; i <= static_cast<uint8_t>(model::Reason::kResponseLost); ++i) {
       names.push_back(model::ReasonName(static_cast<model::Reason>(i)));
     }
     names.push_back("CANCELLED");
