@@ -16,7 +16,7 @@ void JudgeAccess(CopyPlan* plan) {
                                        " will allow more than it did, as at ", plan->first_opened);
     if (plan->options.scope == CopyScope::kMissing) {
       warning += "; a client has created it again, so first give it its ACL with `pando acl set`";
-    } else if (plan->counts.created == 0) {
+    } else if (plan->counts.created == 0 && !plan->options.keeps_acls) {
       // --no-acls is not suggested for a plan with new nodes, because they would be open to
       // everyone.
       warning += "; --no-acls keeps the present ACLs";

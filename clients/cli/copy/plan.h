@@ -48,6 +48,7 @@ struct CopyOptions {
   std::set<Risk> accepted = {};
   subtree::OnLoss on_loss = subtree::OnLoss::kWarn;
   bool no_acls = false;     // new nodes are open, and existing ones keep their ACLs
+  bool keeps_acls = false;  // Existing nodes keep their ACLs, and new ones get the source's.
   bool preserve = false;    // copies versions and times
   bool only_top = false;    // leaves all descendants alone
   bool list_steps = false;  // for ForEachStep

@@ -146,6 +146,8 @@ class Planner {
     visit.removal_key = parent().removal_key;
     visit.replaces = parent().replaces || MustReplace(source, target);
     if (target != nullptr) OpenTarget(std::move(*target), /*is_extra=*/source == nullptr, &visit);
+    if (plan_.options.keeps_acls && source != nullptr && visit.target)
+      KeepAcl(*visit.target, source);
     if (plan_.options.scope == CopyScope::kMissing && target != nullptr && !is_blank) {
       if (source != nullptr) {
         source = KeepTarget(source, &visit);
@@ -202,6 +204,13 @@ class Planner {
     if (plan_.counts.opened++ > 0) return;
     plan_.first_opened = absl::StrCat(path, ": ", AclText(acl::RedactAcl({}, before)), " -> ",
                                       AclText(acl::RedactAcl({}, after)));
+  }
+
+  void KeepAcl(const Node& target, Node* source) {
+    if (source->unreadable || target.unreadable) return;
+    // The source's data may have had a stricter ACL than the one that it gets here.
+    if (source->data != target.data) CountIfOpened(Absolute(source->path), source->acl, target.acl);
+    source->acl = target.acl;
   }
 
   void LeaveAlone(const Node* source, Node target, Visit* visit) {
