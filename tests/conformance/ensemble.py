@@ -37,6 +37,10 @@ are those of PANDO_BIN (build/release/bin).
                          ensemble answers like servers that are older than roots
   balancer fragile       {"endpoint": ...}      HAProxy, for which `silence` stops the first watch
                          stream and no other call
+  fickle RPC             {"endpoint": ...}      HAProxy, for which `silence` stops the calls of
+                         this rpc, such as Lock, and no others. These two take its endpoint:
+  unroute ENDPOINT       {}                     answers new calls with 404; open streams go on
+  reroute ENDPOINT       {}                     lets all new calls through; silenced ones stay so
   nginx                  {"endpoint": ...}      nginx, which sends each call to the next server
   sluggish ID SECONDS    {"endpoint": ...}      a TCP proxy that holds up each new connection
   forgetful              {"endpoint": ..., "direct": ...}   a server of another ensemble that keeps
@@ -86,6 +90,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 import harness  # noqa: E402
 import key_forms  # noqa: E402
+from fickle_proxy import FickleProxy  # noqa: E402
 from harness import api, certs, proxies, reverse_proxies  # noqa: E402
 from harness.initialized import InitializedServer  # noqa: E402
 from profiles import Profiles  # noqa: E402
@@ -124,6 +129,7 @@ class Commands:
         self._ensemble = Ensemble(folder, *flags)
         self._fronts = {}
         self._others = []
+        self._fickle = {}
         self._forgetful = {}
         self._stranding = {}
         self._strangers = {}
@@ -247,6 +253,21 @@ class Commands:
         if how == "fragile":
             self._fronts[proxy.endpoint] = self._fronts.pop(front)
         return {"endpoint": proxy.endpoint}
+
+    def fickle(self, rpc):
+        leader = self._ensemble.leader()
+        front = self._front_for(leader)
+        proxy = FickleProxy(self._folder, rpc, front, leader.endpoint, die_with_parent)
+        self._others.append(proxy)
+        self._fickle[proxy.endpoint] = proxy
+        self._fronts[proxy.endpoint] = self._fronts.pop(front)
+        return {"endpoint": proxy.endpoint}
+
+    def unroute(self, endpoint):
+        self._fickle[endpoint].unroute()
+
+    def reroute(self, endpoint):
+        self._fickle[endpoint].reroute()
 
     def nginx(self):
         endpoints = [server.endpoint for server in self._ensemble.servers.values()]
