@@ -99,6 +99,11 @@ class Ensemble:
     def balancer(self, how: str) -> str:
         return str(self._ask(f"balancer {how}")["endpoint"])
 
+    def fickle(self, rpc: str) -> str:
+        """Returns a proxy for the faults "unroute" and "reroute". "silence" stops only `rpc`."""
+        self._fronts.append(self._ask(f"fickle {rpc}")["endpoint"])
+        return self._fronts[-1]
+
     def forgetful(self) -> tuple[str, str]:
         """Starts a server for the fault "compact". Returns a front and its own endpoint."""
         answer = self._ask("forgetful")

@@ -16,7 +16,7 @@ from pando import aio
 
 
 def is_holder(session: pando.Session, lock: pando.Lock) -> bool:
-    return lock.held and session.transaction().when(lock.guard).commit().compared_true
+    return lock.held and session.transact(compares=[lock.guard]).compared_true
 
 
 @pytest.mark.parametrize("method", ["lock", "campaign"])

@@ -44,7 +44,8 @@ def test_lock_excludes(connect: Connect, root: str) -> None:
     assert describe(first, root).holder.data == b"ann"
     lock.release()
     lock.release()
-    assert not first.transaction().when(lock.guard).commit().compared_true
+    with pytest.raises(pando.CompareFailedError):
+        first.transaction().when(lock.guard).commit()
     assert not lock.held
     assert not lock.lost.is_set()
 

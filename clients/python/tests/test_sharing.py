@@ -60,12 +60,6 @@ def test_root_refused(ensemble: Ensemble, connect: Connect, root: str) -> None:
             pando.connect(wrong)
     with pytest.raises(pando.InvalidError):
         connect(f"{ensemble.endpoint(1)}/\uf000")
-    old = ensemble.balancer("rootless")
-    with pytest.raises(pando.PandoError, match="upgrade the servers") as refused:
-        connect(old + root)
-    assert not isinstance(refused.value, pando.UnavailableError)
-    connect([old, ensemble.endpoint(1) + root]).create("/a")
-    assert connect().exists(f"{root}/a", linearizable=True)
 
 
 def test_session_name(connect: Connect) -> None:

@@ -7,6 +7,7 @@ from __future__ import annotations
 
 import contextlib
 import copy
+import time
 from collections.abc import Callable, Coroutine, Sequence
 from concurrent.futures import Future
 from typing import Any, TypeVar
@@ -26,12 +27,14 @@ from pando._operation import Request
 from pando._registrar import Registrar
 from pando._values import Acl, Data, to_acl, to_bytes, to_kind
 from pando.errors import (
+    CompactedError,
     LockBusyError,
     NoNodeError,
     PandoError,
     SessionClosedError,
     TimedOutError,
     UnavailableError,
+    _timed_out,
 )
 from pando.transaction import BaseTransaction
 from pando.v1 import common_pb2 as common
@@ -40,6 +43,9 @@ from pando.v1 import tree_pb2 as tree
 from pando.watches import Watch, _open_watch
 
 Answer = TypeVar("Answer")
+
+# The most entries that a server puts into one page of a list.
+_PAGE_SIZE = 10_000
 
 
 class BaseSession:
@@ -166,13 +172,22 @@ class Calls:
         linearizable: bool = False,
         timeout: float | None = None,
     ) -> list[tree.ListEntry]:
-        """Returns all children, ordered by name. Reads them page by page."""
+        """Returns all children as of one revision, ordered by name."""
+        seconds = self._client.seconds(timeout)
+        deadline = time.monotonic() + seconds
         entries: list[tree.ListEntry] = []
         request = tree.ListRequest(
-            path=path, prefix=prefix, with_stat=with_stat, with_data=with_data
+            path=path, prefix=prefix, with_stat=with_stat, with_data=with_data, page_size=_PAGE_SIZE
         )
         while True:
-            page = await self._ask(request, timeout, linearizable)
+            try:
+                page = await self._ask(request, timeout, linearizable)
+            except CompactedError as error:  # The server has forgotten the first page's revision.
+                if time.monotonic() >= deadline:
+                    message = f"could not list {path} at one revision within {seconds} s: {error}"
+                    raise _timed_out(message) from None
+                entries, request.page_token = [], b""
+                continue
             entries.extend(page.entries)
             if not page.next_page_token:
                 return entries
@@ -243,8 +258,9 @@ class Calls:
         request = election_pb2.LeaderRequest(name=path)
         if linearizable:
             request.header.consistency = common.CONSISTENCY_LINEARIZABLE
-        response = await self.call(
-            "/pando.v1.ElectionService/Leader", request, election_pb2.LeaderResponse, timeout
+        method, response_type = "/pando.v1.ElectionService/Leader", election_pb2.LeaderResponse
+        response = await self._on_newest(
+            lambda client, left: client.core.unary(method, request, response_type, left), timeout
         )
         return response.leader if response.HasField("leader") else None
 
@@ -260,9 +276,11 @@ class Calls:
         The call is retried until a server answers it, which is safe for every rpc outside
         TreeService. At most 500 calls to Lock and Campaign can wait; others raise OverloadedError.
         """
-        return await self._on_newest(
-            lambda client, left: client.core.unary(method, request, response_type, left), timeout
-        )
+
+        async def call_on(client: Client, left: float) -> Any:
+            return await client.core.unary(method, request, response_type, left, is_generic=True)
+
+        return await self._on_newest(call_on, timeout)
 
     # --- Objects, which each API wraps in a class of its own ----------------------------------
 

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 import math
-import re
 from concurrent.futures import Future
 from dataclasses import dataclass
 from typing import Any, Self
@@ -14,27 +14,27 @@ import grpc
 from pando._bridge import Resource, background, wait_async
 from pando._client import Client
 from pando._core import finish_within
-from pando._denial import DENIAL_PAUSE
 from pando._node_watch import NodeWatch
 from pando.errors import (
+    CompactedError,
+    InvalidError,
     LockBusyError,
     NoNodeError,
-    NoSpaceError,
     PandoError,
+    PermissionDeniedError,
     SessionClosedError,
     SessionLostError,
+    SessionMovedError,
     TimedOutError,
-    _is_denial,
-    _upgrade_needed,
+    UnauthenticatedError,
 )
 from pando.v1 import common_pb2 as common
 from pando.v1 import election_pb2, lock_pb2
 from pando.v1 import tree_pb2 as tree
 
-# Seconds between two attempts to release.
-_RELEASE_PAUSE = 0.2
-# Matches the place that a server of version 0.1.0 gives. Such a server ignores claims and modes.
-_UNCLAIMED_PLACE = re.compile(r"/session-[0-9a-f]{16}$")
+# Seconds before a release is repeated that a server has failed, and likewise a wait.
+_RELEASE_PAUSE = 0.5
+_WAIT_PAUSE = 0.02
 
 
 @dataclass(frozen=True)
@@ -80,10 +80,12 @@ class Claim(Resource):
         self._core = client.core
         self._own_holds = client.lineage.own_holds
         self._request = request
+        request.keep_place = True
+        self._attempts_count = 0
         self._service = _SERVICES[type(request)]
         self._node: NodeWatch | None = None
         self._is_acquired = False
-        self._releasing: asyncio.Task[PandoError | None] | None = None
+        self._releasing: asyncio.Task[None] | None = None
 
     @property
     def path(self) -> str:
@@ -115,8 +117,12 @@ class Claim(Resource):
                 granted = await self._wait_in_queue(deadline, seconds)
                 while not await self._take_place(granted, timeout):
                     granted = await self._wait_in_queue(deadline, seconds)
-        except BaseException:
-            self._start_release()
+        except BaseException as error:
+            # If the only attempt was not authenticated, there is no place. A release would be
+            # refused as well, and each try of the caller would leave one more behind.
+            may_have_place = self._attempts_count > 1 or self.ownership_path
+            if may_have_place or not isinstance(error, UnauthenticatedError):
+                self._start_release()
             raise
         self._is_acquired = True
         self._own_holds.add(self.path, self)
@@ -127,7 +133,7 @@ class Claim(Resource):
         if not self.lost.done():
             await finish_within(releasing, seconds, f"the release of {self._request.name}")
 
-    def revoke(self) -> asyncio.Task[PandoError | None]:
+    def revoke(self) -> asyncio.Task[None]:
         """Tells the holder, who may still be working, and then begins the release."""
         if not self.lost.done():
             self.lost.set_result(None)
@@ -153,16 +159,12 @@ class Claim(Resource):
     async def _take_place(self, granted: Any, timeout: float | None) -> bool:
         """Begins to watch the granted place. Returns False if somebody has deleted it since."""
         self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
-        if _UNCLAIMED_PLACE.search(self.ownership_path):
-            await self.release(self.client.seconds(None))
-            raise _upgrade_needed(f"a {self._service.noun}")
         node = self._node = NodeWatch(self.client, self.ownership_path, self._check_node)
         await node.open(None if timeout is None else self.client.seconds(None), may_poll=True)
-        if node.stat is None:
-            await node.read()  # a watch also omits a node that the session may not read
         if node.error is not None:
             raise node.error
-        if self._is_own(node.stat):
+        # If the server has no room for the watch, the grant counts until a poll contradicts it.
+        if not node.is_read or self._is_own(node.stat):
             return True
         node.close()
         self.ownership_path, self.fencing_token = "", 0
@@ -178,19 +180,24 @@ class Claim(Resource):
         margin = options.attempt_timeout if timeout > 0 else options.operation_timeout
         limit = max(deadline, now()) + margin
 
-        def set_wait() -> None:
+        def prepare_attempt() -> None:
+            self._attempts_count += 1
             if deadline < math.inf:
                 request.wait_timeout_ms = max(math.ceil((deadline - now()) * 1000), 0)
 
+        # All attempts have the same claim_id, so that the claim keeps its position.
+        request.claim_id = next(self._core.claim_ids)
         while True:
-            request.claim_id = next(self._core.claim_ids)
             seconds = round(limit - now(), 3) if limit < math.inf else None
             try:
                 return await self._core.unary(
-                    service.acquire, request, service.acquire_response, seconds, set_wait
+                    service.acquire, request, service.acquire_response, seconds, prepare_attempt
                 )
-            except NoNodeError:  # somebody has deleted its place
-                continue
+            except NoNodeError:  # Somebody has deleted its place. A late attempt may make another.
+                background(self._give_up_place(self._release_request()))
+                request.claim_id = next(self._core.claim_ids)
+            except CompactedError, SessionMovedError:
+                pass  # These say nothing about the lock.
             except TimedOutError as error:
                 if now() >= deadline:
                     if not isinstance(error, LockBusyError):
@@ -200,7 +207,7 @@ class Claim(Resource):
                         " because others hold it"
                     )
                     raise LockBusyError(message, error.reason, error.code, error.metadata) from None
-                background(self._give_up_place(request.claim_id))
+            await asyncio.sleep(_WAIT_PAUSE)
 
     def _check_node(self) -> None:
         assert self._node is not None
@@ -210,35 +217,37 @@ class Claim(Resource):
             # revoke() also releases the place, which after a failed watch still blocks others.
             self.revoke()
 
-    def _start_release(self) -> asyncio.Task[PandoError | None]:
+    def _start_release(self) -> asyncio.Task[None]:
         if self._releasing is None:
             self._own_holds.discard(self.path, self)
-            self._releasing = background(self._give_up_place(self._request.claim_id))
+            self._releasing = background(self._give_up_place(self._release_request()))
             if self._node is not None:
                 self._node.close()
         return self._releasing
 
-    async def _give_up_place(self, claim_id: int) -> PandoError | None:
-        """Repeats the call until it is answered or the session has ended. Returns its error."""
-        service = self._service
+    def _release_request(self) -> Any:
         if self.ownership_path:
-            request = service.release_request(ownership_path=self.ownership_path)
-        else:
-            request = service.release_request(name=self._request.name, claim_id=claim_id)
-        seconds = self.client.seconds(None)
-        while True:
+            return self._service.release_request(ownership_path=self.ownership_path)
+        return self._service.release_request(name=self.path, claim_id=self._request.claim_id)
+
+    async def _give_up_place(self, request: Any) -> None:
+        """Repeats the release until the place is gone or the session has ended."""
+        service, seconds = self._service, self.client.seconds(None)
+        has_warned = False
+        while self._core.end is None:
             try:
                 await self._core.unary(service.release, request, service.release_response, seconds)
-            except TimedOutError, NoSpaceError:
-                await asyncio.sleep(_RELEASE_PAUSE)
-                continue
             except SessionLostError, SessionClosedError:
-                pass
+                return
+            except InvalidError, PermissionDeniedError:
+                # There is no place: the name is invalid, or the session was denied although it
+                # needs no permission for a place of its own.
+                return
             except PandoError as error:
-                if not (_is_denial(error) and self.lost.done()):
-                    return error
-                # An older server denies the release while the holder has no access, so it is
-                # retried.
-                await asyncio.sleep(DENIAL_PAUSE)
-                continue
-            return None
+                if not has_warned:
+                    message = f"cannot release {self.description}, and will keep trying: {error}"
+                    self.client.lineage.log.write(logging.WARNING, message)
+                has_warned = True
+                await asyncio.sleep(_RELEASE_PAUSE)
+            else:
+                return

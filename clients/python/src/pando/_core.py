@@ -25,6 +25,7 @@ from pando._endpoints import Endpoints
 from pando._link import Link, Move, answered
 from pando._loop import SESSION_TASK
 from pando._operation import Operation
+from pando._silence import SilenceLimit, unless_silent
 from pando._spreading import find_preferred, probe
 from pando._subscriptions import Subscription, Subscriptions
 from pando._worker import Log
@@ -40,19 +41,21 @@ from pando.errors import (
     _is_denial,
     _timed_out,
     _too_large,
-    _upgrade_needed,
 )
 from pando.options import Options
 from pando.v1 import common_pb2 as common
-from pando.v1 import namespace_pb2, namespace_pb2_grpc, session_pb2, session_pb2_grpc, tree_pb2_grpc
+from pando.v1 import session_pb2, session_pb2_grpc, tree_pb2_grpc
 from pando.v1 import tree_pb2 as tree
 
 Answer = TypeVar("Answer")
 
 # A link that lasted this long resets the pause between attempts.
 _LINK_GOOD = 1.0
-# Pause between two attempts of a call, while the session notices that its link is broken.
-_CALL_PAUSE = 0.02
+# The pause between two attempts of a call. It doubles while they fail at once.
+_CALL_PAUSE_MIN = 0.02
+_CALL_PAUSE_MAX = 0.32
+# With one of these codes and without Pando's details, gRPC itself may have refused the call.
+_REFUSED_BY_GRPC = (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.INVALID_ARGUMENT)
 _CLOSE_TIMEOUT = 1.0
 # Calls that wait at the server for other clients. Without a limit, they could use all 1,000 streams
 # of the connection, and the Unlock that they wait for would be queued behind them.
@@ -99,6 +102,7 @@ class Core:
         self._backlog = Backlog()
         self._deadlines = Deadlines(self._backlog, expire)
         self.subscriptions = Subscriptions()
+        self.pipeline_silence = SilenceLimit()
         self.claim_ids = itertools.count(1)
         self._life: asyncio.Task[Any] | None = None
         self._lease: asyncio.Timeout | None = None
@@ -233,8 +237,6 @@ class Core:
     async def _attach(self, link: Link, seconds: float) -> None:
         try:
             async with asyncio.timeout(seconds):
-                if self._options.root:
-                    await self._check_root(link.channel)
                 if self.session_id == 0:
                     await self._open(link.channel)
                 sent = asyncio.get_running_loop().time()
@@ -244,16 +246,6 @@ class Core:
                 f"took the connection, and did not answer within {seconds} s"
             ) from None
         self.renew(sent + self.timeout)
-
-    async def _check_root(self, channel: grpc.aio.Channel) -> None:
-        """Raises for an older server, which would ignore the root."""
-        stub = namespace_pb2_grpc.NamespaceServiceStub(channel)
-        try:
-            await answered(stub.GetRoot(namespace_pb2.GetRootRequest(), metadata=self.metadata))
-        except PandoError as error:
-            if error.code is not grpc.StatusCode.UNIMPLEMENTED:
-                raise
-            raise _upgrade_needed("the root") from None
 
     async def _open(self, channel: grpc.aio.Channel) -> None:
         stub = session_pb2_grpc.SessionServiceStub(channel)
@@ -295,7 +287,7 @@ class Core:
             await asyncio.Future()
         while True:
             move = await find_preferred(self._endpoints, self._source, self._options, self)
-            # A call that waits for a lock would lose its place with the connection.
+            # A program's own call to Lock may lack keep_place, and would risk its place in a move.
             if not self._queued_calls and not self._closing:
                 return move
 
@@ -325,12 +317,11 @@ class Core:
         """Gives up the current address. Raises the error if no other can do better."""
         endpoints = self._endpoints
         endpoints.fail(error)
-        all_too_old = self._options.root and endpoints.are_all_too_old
         # An open session keeps trying during its lease, because the next identities may work.
         may_renew = (
             _is_denial(error) and self.session_id != 0 and callable(self._options.identities)
         )
-        if (_is_final(error) and not may_renew) or (all_too_old and self.session_id == 0):
+        if _is_final(error) and not may_renew:
             raise error
         if self._state in (SessionEvent.CONNECTED, SessionEvent.RECONNECTED):
             self._enter(SessionEvent.SUSPENDED, self._with_expiry(str(error)))
@@ -429,6 +420,7 @@ class Core:
     ) -> Answer:
         """Runs `body`, which must be safe to repeat, until a server has answered it."""
         last: PandoError | None = None
+        pause = _CALL_PAUSE_MIN
         try:
             async with asyncio.timeout(seconds):
                 while True:
@@ -437,6 +429,7 @@ class Core:
                         raise self._end
                     if self._link is None:
                         continue
+                    began = time.monotonic()
                     try:
                         return await body(self._link.channel)
                     except PandoError as error:
@@ -447,7 +440,10 @@ class Core:
                         if not _may_try_again(error):
                             raise
                         last = error
-                    await asyncio.sleep(_CALL_PAUSE)
+                    if time.monotonic() - began > _CALL_PAUSE_MAX:
+                        pause = _CALL_PAUSE_MIN
+                    await asyncio.sleep(pause)
+                    pause = min(2 * pause, _CALL_PAUSE_MAX)
         except LockBusyError:
             raise
         except TimeoutError as stop:
@@ -466,9 +462,19 @@ class Core:
         response_type: Any,
         seconds: float | None,
         before_attempt: Callable[[], None] = lambda: None,
+        *,
+        is_generic: bool = False,
     ) -> Any:
+        """Makes a call outside the Pipeline.
+
+        The program has chosen the method of a generic call, so the servers may lack it, or may
+        need any time for it. Every other call is repeated after a silence or a proxy's refusal.
+        """
         loop = asyncio.get_running_loop()
-        deadline = None if seconds is None else loop.time() + seconds
+        # The server must know the deadline, except that of a wait with keep_place. That one ends
+        # by its wait_timeout_ms, so that a TIMEOUT is always a verdict on the lock.
+        keeps_place = method in _WAITING_METHODS and not is_generic
+        deadline = None if seconds is None or keeps_place else loop.time() + seconds
 
         async def body(channel: grpc.aio.Channel) -> Any:
             call: Any = channel.unary_unary(
@@ -478,11 +484,14 @@ class Core:
             )
             request.header.MergeFrom(self.header())
             before_attempt()
-            # The server must know the deadline: a caller whose wait for a lock times out there
-            # leaves the queue, and one whose call is cancelled keeps its place.
             timeout = None if deadline is None else deadline - loop.time()
+            answer = answered(call(request, metadata=self.metadata, timeout=timeout))
             try:
-                response = await answered(call(request, metadata=self.metadata, timeout=timeout))
+                response = await (answer if is_generic else unless_silent(answer))
+            except UnavailableError as error:
+                if is_generic and error.code in _REFUSED_BY_GRPC:
+                    raise PandoError(error.message, "", error.code) from None
+                raise
             except TimedOutError as error:
                 if method not in _WAITING_METHODS or error.retriable:
                     raise
@@ -525,10 +534,13 @@ class Core:
             request.header.MergeFrom(self.header())
             call = stub.Walk(request, metadata=self.metadata)
             revision, entries = 0, []
-            while (part := await answered(call.read())) is not grpc.aio.EOF:
-                await self.subscriptions.precede(part.header)
-                revision = part.revision
-                entries.extend(part.entries)
+            try:
+                while (part := await unless_silent(answered(call.read()))) is not grpc.aio.EOF:
+                    await self.subscriptions.precede(part.header)
+                    revision = part.revision
+                    entries.extend(part.entries)
+            finally:
+                call.cancel()
             return revision, entries
 
         return await self.call(body, seconds)

@@ -7,8 +7,6 @@ import itertools
 import math
 import time
 
-import grpc
-
 from pando._addresses import Address, Addresses
 from pando.errors import PandoError, WrongClusterError
 from pando.options import Options
@@ -86,12 +84,6 @@ class Endpoints:
     def _count(self) -> int:
         """Returns the number of servers. A name that does not resolve counts as one server."""
         return len(self._addresses.ranked) + len(self._addresses.unresolved)
-
-    @property
-    def are_all_too_old(self) -> bool:
-        """Whether every server lacks an rpc that the session's root needs."""
-        codes = [error.code for error in self._failures.values()]
-        return codes.count(grpc.StatusCode.UNIMPLEMENTED) == self._count
 
     @property
     def are_of_another_cluster(self) -> bool:

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import math
+import time
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any, NamedTuple, Protocol
 
@@ -19,6 +21,7 @@ from pando._backlog import Backlog
 from pando._bridge import background
 from pando._credentials import Credentials
 from pando._operation import Operation
+from pando._silence import SilenceLimit
 from pando._subscriptions import Subscriptions
 from pando.errors import (
     BehindError,
@@ -26,7 +29,6 @@ from pando.errors import (
     SessionLostError,
     SessionMovedError,
     UnavailableError,
-    _upgrade_needed,
     call_error,
     operation_error,
 )
@@ -43,10 +45,8 @@ _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
 _STREAM_PAUSE = 0.02
-# The limit in seconds on the silence of a WatchMany, after which it is opened again. Heartbeats are
-# not enough, because a proxy may send them to a different server. The limit is at least half of the
-# session's timeout, and doubles whenever it is reached, so that a large message still gets through
-# a slow network.
+# The usual limit in seconds on the silence of a WatchMany, after which it is opened again. The
+# limit is at least half of the session's timeout.
 _WATCH_SILENCE_MAX = 30
 # Temporary errors: the operation is resent to another server.
 _TEMPORARY = {"NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"}
@@ -64,6 +64,7 @@ class Lease(Protocol):
 
     timeout: float  # the session's, in seconds, as granted
     metadata: list[tuple[str, str | bytes]]
+    pipeline_silence: SilenceLimit  # It outlasts the link, because reaching it ends the link.
 
     def header(self) -> common.RequestHeader: ...
     def heard(self, header: common.ResponseHeader) -> None: ...
@@ -144,7 +145,11 @@ class Link:
         self._tree = tree_pb2_grpc.TreeServiceStub(channel)
         self._pipeline: Any = None
         self._wake = asyncio.Event()
-        self._silence_max: float = _WATCH_SILENCE_MAX
+        self._has_sent = asyncio.Event()
+        # When the Pipeline began to owe its next answer. It is infinite while an answer that has
+        # arrived waits for the events that precede it.
+        self._silent_since = math.inf
+        self._watch_silence = SilenceLimit()
 
     async def attach(self) -> None:
         """Attaches the session. Requests sent to earlier servers no longer take effect."""
@@ -166,12 +171,12 @@ class Link:
         self, backlog: Backlog, watches: Subscriptions, *moves: Coroutine[Any, Any, Move]
     ) -> PandoError | Move:
         """Serves the session. Returns the error of a stream, or the first result of `moves`."""
-        self._silence_max = max(_WATCH_SILENCE_MAX, self._lease.timeout / 2)
         parts: list[asyncio.Task[Any]] = [
             asyncio.create_task(part)
             for part in (
                 self._send(backlog),
                 self._receive(backlog, watches),
+                self._notice_silence(backlog),
                 _outlast(self._beat),
                 _outlast(lambda: self._watch(watches)),
                 *moves,
@@ -190,11 +195,15 @@ class Link:
     async def _send(self, backlog: Backlog) -> None:
         """Sends operations. Those added while a message is being written share the next one."""
         while True:
+            was_idle = not backlog.awaits_answer
             operations = backlog.take()
             if not operations:
                 self._wake.clear()
                 await self._wake.wait()
                 continue
+            if was_idle:
+                self._silent_since = time.monotonic()
+                self._has_sent.set()
             header = self._lease.header()
             header.first_outstanding_request_id = backlog.first_outstanding
             if operations[0].linearizable:
@@ -211,7 +220,10 @@ class Link:
         while True:
             response = await next_message(self._pipeline)
             header = response.header
+            self._lease.pipeline_silence.note_answer()
+            self._silent_since = math.inf
             await watches.precede(header)
+            self._silent_since = time.monotonic()
             self._lease.heard(header)
             temporary: PandoError | None = None
             for result in response.results:
@@ -221,6 +233,20 @@ class Link:
             if temporary is not None:
                 raise temporary
             self._wake.set()
+
+    async def _notice_silence(self, backlog: Backlog) -> None:
+        """Raises once the Pipeline has owed an answer for too long."""
+        usual, limit = self._lease.timeout / 2, self._lease.pipeline_silence
+        while True:
+            while not backlog.awaits_answer:
+                self._has_sent.clear()
+                await self._has_sent.wait()
+            seconds = usual * limit.factor
+            left = self._silent_since + seconds - time.monotonic()
+            if left <= 0:
+                limit.note_silence()
+                raise UnavailableError(f"the server has answered no request for {seconds} s")
+            await asyncio.sleep(min(left, usual))
 
     def _answer(
         self,
@@ -285,26 +311,30 @@ class Link:
 
     async def _watch(self, watches: Subscriptions) -> None:
         """Opens the stream when there is a watch, and reads it."""
+        usual, limit = max(_WATCH_SILENCE_MAX, self._lease.timeout / 2), self._watch_silence
         while True:
             while not watches.needs_stream:
                 watches.changed.clear()
                 await watches.changed.wait()
             call = self._tree.WatchMany(metadata=self._lease.metadata)
             writing = asyncio.create_task(self._write_watches(call, watches))
+            has_opened = False
             try:
                 while True:
-                    async with asyncio.timeout(self._silence_max):
+                    async with asyncio.timeout(usual * limit.factor):
                         response = await next_message(call)
+                    # The opening response says nothing of a large message that may follow it.
+                    if has_opened:
+                        limit.note_answer()
+                    has_opened = True
                     self._lease.heard(response.header)
                     for ended in response.ended:
                         self._lease.refused(operation_error(ended.error))
                     watches.take(response)
-            except PandoError as error:
-                if error.code is not grpc.StatusCode.UNIMPLEMENTED:
-                    raise
-                watches.fail_all(_upgrade_needed("the watches"))
+            except PandoError:
+                raise  # This includes a server's TIMEOUT, which is a TimeoutError, too.
             except TimeoutError:
-                self._silence_max *= 2  # The watches continue on the next stream.
+                limit.note_silence()  # The watches continue on the next stream.
             finally:
                 watches.disconnected()
                 _end(call)

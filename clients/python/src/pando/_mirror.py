@@ -3,18 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import contextlib
 import dataclasses
 import threading
 import weakref
 from collections.abc import Callable, Sequence
 
-from pando._bridge import wait_async
 from pando._client import Client
 from pando._subscriptions import Subscription
 from pando._survivor import Survivor
 from pando.changes import Change, Changes, Node, Snapshot, differences
-from pando.errors import NoNodeError, PandoError
+from pando.errors import PandoError, PermissionDeniedError
 from pando.v1 import tree_pb2 as tree
 from pando.watches import watch_subtree
 
@@ -94,19 +92,20 @@ class Mirror(Survivor):
     # --- Steps --------------------------------------------------------------------------------
 
     async def _follow(self, client: Client) -> None:
-        # Get the node first, to detect a denial. A watch omits the nodes that the session may not
-        # read, so the subtree would just look empty.
-        with contextlib.suppress(NoNodeError):
-            await wait_async(client.submit(tree.GetRequest(path=self.path, without_data=True)))
-        self._watch_errors = asyncio.Queue()
-        subscription = Subscription(self._request, self, tracks_lag=True)
-        self._source = client, subscription
-        try:
-            await client.core.subscribe(subscription, None)
-            self._mark_working()
-            raise await self._watch_errors.get()
-        finally:
-            client.core.subscriptions.remove(subscription)
+        while True:
+            self._watch_errors = asyncio.Queue()
+            subscription = Subscription(self._request, self, tracks_lag=True)
+            self._source = client, subscription
+            try:
+                await client.core.subscribe(subscription, None)
+                self._mark_working()
+                error = await self._watch_errors.get()
+            finally:
+                client.core.subscriptions.remove(subscription)
+            # A running watch ends if an ACL hides one of its nodes. The next one starts without
+            # that node, or is refused if the whole subtree is hidden.
+            if not isinstance(error, PermissionDeniedError):
+                raise error
 
     def _apply(self, change: Change) -> None:
         if change.new is None:

@@ -9,7 +9,7 @@ from collections.abc import Callable, Sequence
 from pando._bridge import background, wait_async
 from pando._client import Client
 from pando._subscriptions import REFUSAL_PAUSE, Subscription, is_refusal
-from pando.errors import CompactedError, NoNodeError, PandoError
+from pando.errors import CompactedError, NoNodeError, PandoError, TimedOutError
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 from pando.watches import watch_node
@@ -18,11 +18,12 @@ from pando.watches import watch_node
 class NodeWatch:
     """Calls `on_change` when `stat` or `error` may have changed.
 
-    After a refusal of the watch or COMPACTED, it polls the node and tries to watch again.
+    After a refusal of the watch, COMPACTED or TIMEOUT, it polls the node and tries to watch again.
     """
 
     def __init__(self, client: Client, path: str, on_change: Callable[[], None]) -> None:
         self.stat: common.Stat | None = None  # None: the node does not exist, or is not read yet
+        self.is_read = False
         self.revision = 0  # `stat` is at least as new
         self.error: PandoError | None = None  # what has ended the watch
         self._client = client
@@ -38,23 +39,9 @@ class NodeWatch:
         """Returns once it watches or, if it may, polls. Call close() also if it fails."""
         try:
             await self._client.core.subscribe(self._subscription, seconds)
-        except PandoError as error:
-            if not (may_poll and is_refusal(error)):
+        except PandoError:
+            if not may_poll or self._polling is None:
                 raise
-
-    async def read(self) -> None:
-        """Asks for the node. Unlike a watch, raises if the session may not read it."""
-        known = self.revision
-        request = tree.GetRequest(path=self._path, without_data=True)
-        try:
-            response = await wait_async(self._client.submit(request))
-            stat, revision = response.stat, response.header.revision
-        except NoNodeError:
-            stat, revision = None, known
-        # Drop the answer if a watch event with a newer state has arrived during the read.
-        if self.revision == known:
-            self.stat, self.revision = stat, revision
-            self._on_change()
 
     def close(self) -> None:
         if self._polling is not None:
@@ -63,6 +50,7 @@ class NodeWatch:
 
     def start(self, initial: Sequence[tree.WalkEntry], revision: int) -> None:
         self.stat, self.revision = initial[0].stat if initial else None, revision
+        self.is_read = True
         self._on_change()
 
     def take(self, events: Sequence[tree.WatchEvent]) -> bool:
@@ -75,7 +63,8 @@ class NodeWatch:
     def end(self, error: PandoError) -> None:
         self.close()
         core = self._client.core
-        if core.end is None and (isinstance(error, CompactedError) or is_refusal(error)):
+        may_pass = isinstance(error, CompactedError | TimedOutError) or is_refusal(error)
+        if core.end is None and may_pass:
             self._subscription = Subscription(self._request, self)
             core.subscriptions.hold(self._subscription)
             self._polling = background(self._poll())
@@ -88,8 +77,21 @@ class NodeWatch:
         # Errors can be ignored here, because the watch also reports the lasting ones: a lost
         # session, or a namespace that denies access.
         with contextlib.suppress(PandoError):
-            await self.read()
+            await self._read()
         await asyncio.sleep(REFUSAL_PAUSE)
         core = self._client.core
         self._subscription.seen = core.header().min_revision
         core.subscriptions.resume(self._subscription)
+
+    async def _read(self) -> None:
+        known = self.revision
+        request = tree.GetRequest(path=self._path, without_data=True)
+        try:
+            response = await wait_async(self._client.submit(request))
+            stat, revision = response.stat, response.header.revision
+        except NoNodeError:
+            stat, revision = None, known
+        # Drop the answer if a watch event with a newer state has arrived during the read.
+        if self.revision == known:
+            self.stat, self.revision, self.is_read = stat, revision, True
+            self._on_change()

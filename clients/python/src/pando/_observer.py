@@ -6,6 +6,7 @@ import grpc.aio
 
 from pando._client import Client
 from pando._link import next_message
+from pando._silence import unless_silent
 from pando._survivor import Survivor
 from pando.elections import Leaders
 from pando.errors import OverloadedError
@@ -30,7 +31,8 @@ class Observer(Survivor):
             call = stub.Observe(self._request, metadata=core.metadata)
             try:
                 while True:
-                    response = await next_message(call)
+                    # The stream has no progress messages, so a quiet one is opened anew, too.
+                    response = await unless_silent(next_message(call))
                     core.heard(response.header)
                     self._take(response)
             except OverloadedError as error:

@@ -67,6 +67,8 @@ class Operation:
         # The cheapest copy, which the caller's later changes of the request must not reach.
         self.payload = request.SerializeToString()
         self.is_write = field not in _READS
+        if isinstance(request, tree.TransactRequest):
+            self.is_write = bool(request.then_operations or request.else_operations)
         self.linearizable = linearizable
         self.timeout = timeout
         self.deadline = time.monotonic() + timeout

@@ -14,16 +14,18 @@ from pando._survivor import Survivor
 from pando.errors import (
     NodeExistsError,
     PandoError,
+    PermissionDeniedError,
     SessionClosedError,
     SessionLostError,
-    _is_denial,
 )
 from pando.transaction import BaseTransaction
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
 
-# Seconds between attempts while the path has a node that the session may not read, or watch.
-_UNSEEN_NODE_PAUSE = 1.0
+# Seconds between attempts while the path has a node that the session may not watch.
+_HIDDEN_NODE_PAUSE = 1.0
+# Seconds before a deletion is repeated that a server has failed.
+_DELETE_PAUSE = 0.5
 
 
 class Registrar(Survivor):
@@ -41,7 +43,7 @@ class Registrar(Survivor):
         self._created = 0
         # One write at a time, so that each knows the outcome of the one before.
         self._writing = asyncio.Lock()
-        self._removal: asyncio.Task[PandoError | None] | None = None
+        self._removal: asyncio.Task[None] | None = None
 
     @property
     def registered(self) -> bool:
@@ -71,18 +73,29 @@ class Registrar(Survivor):
         self.client.post(self._start_removal)
 
     async def _follow(self, client: Client) -> None:
+        while True:
+            await self._follow_node(client)
+            # The watch is denied. The attempt to create the node tells whether the session is shut
+            # out, or the path has another session's node that this one may not read.
+            is_created = await self._create_node(client, None)
+            self._denial.clear()
+            if not is_created:
+                await asyncio.sleep(_HIDDEN_NODE_PAUSE)
+
+    async def _follow_node(self, client: Client) -> None:
+        """Keeps the node in existence. Returns when the watch of its path is denied."""
         changed = asyncio.Event()
         node = self._node = NodeWatch(client, self.path, changed.set)
         try:
-            await node.open(None, may_poll=self._ready.is_set())
+            with contextlib.suppress(PermissionDeniedError):  # It is in node.error, too.
+                await node.open(None, may_poll=self._ready.is_set())
             while node.error is None:
                 changed.clear()
-                is_settled = await self._register(client, node)
+                await self._register(client, node)
                 self._denial.clear()
-                with contextlib.suppress(TimeoutError):
-                    async with asyncio.timeout(None if is_settled else _UNSEEN_NODE_PAUSE):
-                        await changed.wait()
-            raise node.error
+                await changed.wait()
+            if not isinstance(node.error, PermissionDeniedError):
+                raise node.error
         finally:
             self._node = None
             node.close()
@@ -92,54 +105,47 @@ class Registrar(Survivor):
         async with self._writing:
             await self._delete_node(self._owner)
 
-    async def _register(self, client: Client, node: NodeWatch) -> bool:
-        """Creates the node unless it has to wait for an existing one.
+    @property
+    def _may_wait(self) -> bool:
+        return self._wait or self._ready.is_set()
 
-        Returns False if the path has a node that the watch cannot see, so the caller must poll.
+    async def _register(self, client: Client, node: NodeWatch) -> None:
+        """Creates the node, unless it exists or has to wait for another session's."""
+        stat = node.stat
+        left_by = None
+        if stat is not None:
+            if stat.ephemeral_owner in client.lineage.ended_ids:
+                left_by = stat.ephemeral_owner
+            elif stat.create_revision == self._created:
+                self._mark_working()
+                return
+            elif self._may_wait:
+                return
+        if created := await self._create_node(client, left_by):
+            # While the server has no room for the watch, only the next poll would show the node.
+            if node.revision < created.create_revision:
+                node.stat = created
+            self._mark_working()
+
+    async def _create_node(self, client: Client, left_by: int | None) -> common.Stat | None:
+        """Creates the node, in place of one that the ended session `left_by` has left.
+
+        Returns None if the path is taken and the registration may wait.
         """
-        owner = node.stat.ephemeral_owner if node.stat is not None else None
-        is_left_over = owner in client.lineage.ended_ids
-        may_wait = self._wait or self._ready.is_set()
-        if owner is not None and not is_left_over and may_wait:
-            # The node is this registration's own, or another client's, whose deletion is awaited.
-            return True
         async with self._writing:
             transaction = BaseTransaction(client)
-            if is_left_over:
-                transaction.when(self._equals(tree.COMPARE_SUBJECT_EPHEMERAL_OWNER, owner or 0))
+            if left_by is not None:
+                transaction.when(self._equals(tree.COMPARE_SUBJECT_EPHEMERAL_OWNER, left_by))
                 self._create(transaction.delete(self.path)).otherwise()
             try:
                 response = await _commit(self._create(transaction))
             except NodeExistsError:
-                if not may_wait:
+                if not self._may_wait:
                     raise
-                if (replaced := await self._replace_hidden_node(client)) is None:
-                    return False
-                response = replaced
+                return None
             stat = response.results[-1].create.stat
             self._owner, self._created = client, stat.create_revision
-        # The watch has not reported the new node, and never will if its ACL hides it.
-        if node.revision < stat.create_revision:
-            node.stat = stat
-        self._mark_working()
-        return True
-
-    async def _replace_hidden_node(self, client: Client) -> tree.TransactResponse | None:
-        """Replaces this registration's node, which an ACL with an earlier password may hide.
-
-        Returns None if the node at the path is not this registration's.
-        """
-        if not self._created:
-            return None
-        try:
-            response = await _commit(self._create(self._if_own(client).delete(self.path)))
-        except PandoError as error:
-            # A session may always compare and delete its own node, so a denial means that the node
-            # is another client's.
-            if _is_denial(error):
-                return None
-            raise
-        return response if response.compared_true else None
+            return stat
 
     async def _write(self, data: bytes | None) -> PandoError | None:
         async with self._writing:
@@ -152,26 +158,29 @@ class Registrar(Survivor):
             self._data = data
         return None
 
-    def _start_removal(self) -> asyncio.Task[PandoError | None]:
+    def _start_removal(self) -> asyncio.Task[None]:
         if self._removal is None:
             self._removal = background(self._delete())
         return self._removal
 
-    async def _delete(self) -> PandoError | None:
+    async def _delete(self) -> None:
         async with self._writing:
             await self.close()
-        return await self._delete_node(self.client.lineage.latest)
+        await self._delete_node(self.client.lineage.latest)
 
-    async def _delete_node(self, client: Client) -> PandoError | None:
-        try:
-            if self._created:
+    async def _delete_node(self, client: Client) -> None:
+        """Repeats the deletion until the node is gone or the session has ended."""
+        while self._created and client.core.end is None:
+            try:
                 await _commit(self._if_own(client).delete(self.path))
-        except SessionLostError, SessionClosedError:
-            pass  # the node goes with its session
-        except PandoError as error:
-            # A session may always delete its own node, so a denial means that its node is gone.
-            return None if _is_denial(error) else error
-        return None
+            except SessionLostError, SessionClosedError:
+                return  # The node goes with its session.
+            except PermissionDeniedError:
+                return  # A session may always delete its own node, so that node is gone.
+            except PandoError:
+                await asyncio.sleep(_DELETE_PAUSE)
+            else:
+                return
 
     def _create(self, transaction: BaseTransaction) -> BaseTransaction:
         kind = common.NODE_KIND_EPHEMERAL

@@ -167,7 +167,8 @@ class Subscriptions:
 
     def end(self, error: PandoError) -> None:
         self._end = error
-        self.fail_all(error)
+        for subscription in [*self._stream.sent.values(), *self._unsent, *self._paused]:
+            self._fail(subscription, error)
 
     async def precede(self, header: common.ResponseHeader) -> None:
         """Returns once the events that precede a reply with this header are delivered."""
@@ -238,10 +239,6 @@ class Subscriptions:
             self._leave_stream(subscription)
             self._enqueue(subscription)
         self._stream = _Stream()
-
-    def fail_all(self, error: PandoError) -> None:
-        for subscription in [*self._stream.sent.values(), *self._unsent, *self._paused]:
-            self._fail(subscription, error)
 
     # --- Steps --------------------------------------------------------------------------------
 

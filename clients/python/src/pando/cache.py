@@ -123,7 +123,8 @@ class TreeCache(BaseTreeCache, _BlockingView):
     """A local copy of a subtree, always at one revision. Thread-safe.
 
     It shows a write of its session as soon as the write has returned. After COMPACTED or a lost
-    session, it reads the subtree again and reports the differences as changes.
+    session, it reads the subtree again and reports the differences as changes. A node that an ACL
+    hides is reported as deleted.
     """
 
 

@@ -86,7 +86,11 @@ class BadVersionError(PandoError):
 
 
 class CompareFailedError(PandoError):
-    """A condition of commit_or_fail() is false."""
+    """A lock's guard in commit() is false, or any condition in commit_or_fail()."""
+
+
+class ResponseLostError(PandoError):
+    """The transaction was applied, but the data that it read is gone. Do not run it again."""
 
 
 class InvalidError(PandoError):
@@ -169,6 +173,7 @@ _CLASSES: dict[str, type[PandoError]] = {
     "OVERLOADED": OverloadedError,
     "TIMEOUT": TimedOutError,
     "WRONG_CLUSTER": WrongClusterError,
+    "RESPONSE_LOST": ResponseLostError,
 }
 
 
@@ -195,7 +200,11 @@ def operation_error(error: common_pb2.OperationError) -> PandoError:
 
 
 def call_error(error: grpc.aio.AioRpcError) -> PandoError:
-    """Returns the error of a call."""
+    """Returns the error of a call.
+
+    A status without Pando's details is a proxy's or the transport's, whatever its code. For
+    example, gRPC reports the 404 of a proxy that has lost its route as UNIMPLEMENTED.
+    """
     for key, value in error.trailing_metadata() or ():
         if key != _DETAILS:
             continue
@@ -204,8 +213,6 @@ def call_error(error: grpc.aio.AioRpcError) -> PandoError:
         for detail in status.details:
             if detail.Unpack(info) and info.domain == "pando":
                 return make_error(status.message, info.reason, error.code(), info.metadata)
-    if error.code() in (grpc.StatusCode.UNIMPLEMENTED, grpc.StatusCode.INVALID_ARGUMENT):
-        return PandoError(error.details() or "refused", "", error.code())
     return UnavailableError(error.details() or error.code().name, "", error.code())
 
 
@@ -223,12 +230,4 @@ def _too_large(size: int, limit: int) -> InvalidError:
         f"a request of {size} bytes is over the limit of {limit}",
         "TOO_LARGE",
         grpc.StatusCode.INVALID_ARGUMENT,
-    )
-
-
-def _upgrade_needed(what: str) -> PandoError:
-    return PandoError(
-        f"the server is too old for {what} of this client: upgrade the servers first",
-        "",
-        grpc.StatusCode.UNIMPLEMENTED,
     )

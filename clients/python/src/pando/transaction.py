@@ -133,6 +133,23 @@ class BaseTransaction:
     ) -> Future[tree.TransactResponse]:
         return self._client.submit(self._request, timeout, on_newest=on_newest)
 
+    def _confirm_guards(
+        self, response: tree.TransactResponse, timeout: float | None
+    ) -> Future[tree.TransactResponse] | None:
+        """Raises CompareFailedError if the response shows a false guard that no branch handles.
+
+        If another condition may have been the false one, it returns the outcome of the guards
+        alone, which must be true. Asking later is sound, because a guard never becomes true again.
+        """
+        if response.compared_true or self._request.else_operations:
+            return None
+        guards = [compare for compare in self._request.compares if _is_guard(compare)]
+        if not guards:
+            return None
+        if len(guards) == len(self._request.compares):
+            self._require_true(response)
+        return self._client.submit(tree.TransactRequest(compares=guards), timeout, on_newest=True)
+
     def _require_true(self, response: tree.TransactResponse) -> tree.TransactResponse:
         if response.compared_true:
             return response
@@ -144,17 +161,31 @@ class BaseTransaction:
         )
 
 
+def _is_guard(compare: tree.Compare) -> bool:
+    return (
+        compare.subject == tree.COMPARE_SUBJECT_CREATE_REVISION
+        and compare.relation == tree.COMPARE_RELATION_EQUAL
+        and compare.number > 0
+        and compare.path.rpartition("/")[2].startswith("session-")
+    )
+
+
 class Transaction(BaseTransaction):
     """Conditions, the operations that run if they are true, and those that run otherwise."""
 
     def commit(self, *, timeout: float | None = None) -> tree.TransactResponse:
         """Applies one branch, all of it or nothing. `compared_true` of the response tells which.
 
+        Raises CompareFailedError if a lock's guard is false and there is no otherwise() branch.
         The error of an operation has its `branch`, and its index there as `failed_operation`.
         """
         check_may_block()
-        return wait(self._commit(timeout))
+        response = wait(self._commit(timeout))
+        if guards := self._confirm_guards(response, timeout):
+            self._require_true(wait(guards))
+        return response
 
     def commit_or_fail(self, *, timeout: float | None = None) -> tree.TransactResponse:
-        """Commits, and raises CompareFailedError if a condition, such as a guard, is false."""
-        return self._require_true(self.commit(timeout=timeout))
+        """Commits, and raises CompareFailedError if any condition is false."""
+        check_may_block()
+        return self._require_true(wait(self._commit(timeout)))

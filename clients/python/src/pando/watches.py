@@ -41,7 +41,8 @@ class Watch(ClosableFeed[tree.WatchEvent], Resource):
     """The events of some targets, each exactly once, in order and without gaps.
 
     Iterate over the watch, or get() one event at a time. It ends with CompactedError if changes it
-    needs have been discarded, and when the session ends.
+    needs have been discarded, with PermissionDeniedError if an ACL hides a node that it follows,
+    and when the session ends.
     """
 
     def __init__(

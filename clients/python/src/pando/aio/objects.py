@@ -139,9 +139,12 @@ class Transaction(BaseTransaction):
     """Conditions and two branches of operations; see pando.Transaction."""
 
     async def commit(self, *, timeout: float | None = None) -> tree.TransactResponse:
-        """Applies one branch, all of it or nothing."""
-        return await wait_async(self._commit(timeout))
+        """Applies one branch, all of it or nothing; see pando.Transaction.commit."""
+        response = await wait_async(self._commit(timeout))
+        if guards := self._confirm_guards(response, timeout):
+            self._require_true(await wait_async(guards))
+        return response
 
     async def commit_or_fail(self, *, timeout: float | None = None) -> tree.TransactResponse:
-        """Commits, and raises CompareFailedError if a condition, such as a guard, is false."""
-        return self._require_true(await self.commit(timeout=timeout))
+        """Commits, and raises CompareFailedError if any condition is false."""
+        return self._require_true(await wait_async(self._commit(timeout)))
