@@ -1,8 +1,13 @@
 import { inspect } from "node:util";
 import type { Core } from "./core.js";
-import { closed, type PandoError, SessionClosedError, timedOut } from "./errors.js";
+import {
+  closed,
+  type PandoError,
+  PermissionDeniedError,
+  SessionClosedError,
+  timedOut,
+} from "./errors.js";
 import type { Standing } from "./standing.js";
-import { statOf } from "./stat.js";
 import { type CachedNode, type Change, Subtree } from "./subtree.js";
 import type { Successors } from "./successors.js";
 import { after, onAbort } from "./timers.js";
@@ -13,7 +18,7 @@ import { subtree, type Watch } from "./watch.js";
  * has the changes that precede its response. The cache reads the subtree again and reports the
  * differences after COMPACTED, after a lost session, and after a time in which it was denied access
  * or its server had no room for its watch. Until then, and once it has ended, it keeps its last
- * state.
+ * state. A node that an ACL hides is reported as deleted.
  */
 export class TreeCache {
   readonly path: string;
@@ -115,10 +120,18 @@ export class TreeCache {
     this.close();
   }
 
-  /** Reads the subtree, and applies its changes until the watch ends. */
   async #follow(core: Core, loaded: () => void): Promise<never> {
+    for (;;) {
+      await this.#followUntilHidden(core, loaded);
+    }
+  }
+
+  /**
+   * Reads the subtree, and applies its changes. Returns when an ACL hides one of its nodes: the next
+   * watch starts without that node, or is refused if the whole subtree is hidden.
+   */
+  async #followUntilHidden(core: Core, loaded: () => void): Promise<void> {
     const { signal } = this.#life;
-    await statOf(core, this.path, signal); // an unreadable subtree must fail, not look empty
     const watch = await core.watchState(subtree(this.path), signal);
     const forget = onAbort(signal, () => watch.close());
     try {
@@ -132,6 +145,10 @@ export class TreeCache {
         this.#update();
       }
       throw closed("the session was closed");
+    } catch (thrown) {
+      if (!(thrown instanceof PermissionDeniedError)) {
+        throw thrown;
+      }
     } finally {
       forget();
       watch.close();

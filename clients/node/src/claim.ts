@@ -4,41 +4,34 @@ import type { Core } from "./core.js";
 import {
   CompactedError,
   closed,
-  isDenial,
+  InvalidError,
   isRefusal,
   lockBusy,
   NoNodeError,
   noNode,
-  outdated,
+  type PandoError,
+  PermissionDeniedError,
   SessionLostError,
   TimedOutError,
   timedOut,
+  UnauthenticatedError,
   unavailable,
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
 import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import type { CallOptions } from "./requests.js";
+import { CALL_SILENCE_MAX_MS } from "./silence.js";
 import { SingleUse } from "./single-use.js";
 import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
-import {
-  abortable,
-  after,
-  deniedPauseMs,
-  FOREVER,
-  isEndless,
-  onAbort,
-  REFUSED_PAUSE_MS,
-} from "./timers.js";
+import { abortable, after, FOREVER, isEndless, onAbort, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals } from "./transaction.js";
 import { CALL, checkOptions } from "./validation.js";
 import { node, type Watch } from "./watch.js";
 
 // Time for the server's answer to arrive after the timeout of a wait.
 const ANSWER_GRACE_MS = 1000;
-// Matches a place from an old server, which ignores claims and gives all calls the same place.
-const SESSION_PLACE = /\/session-[0-9a-f]{16}$/;
 
 /** Options of a call that waits for other clients. The operation timeout does not apply. */
 export interface WaitOptions {
@@ -92,23 +85,26 @@ async function wait(
   const leftMs = () => Math.max(Math.ceil(until - performance.now()), 0);
   const graceMs = timeoutMs === 0 ? core.settings.operationTimeoutMs : ANSWER_GRACE_MS;
   for (;;) {
+    // All attempts have the same claimId, so that the claim keeps its position.
     const claimId = core.nextClaim();
-    const message = (header: RequestHeader) => {
+    let attemptsCount = 0;
+    const attempt = (header: RequestHeader) => {
+      attemptsCount++;
       const waitTimeoutMs = isEndless(timeoutMs) ? undefined : BigInt(leftMs());
-      return { ...request, header, claimId, waitTimeoutMs };
+      return { ...request, header, claimId, waitTimeoutMs, keepPlace: true };
     };
     let place: LockResponse | undefined;
     try {
+      // The call has no deadline, so that the server's TIMEOUT is always a verdict on the lock.
       const answers = await core.call(
         leftMs() + graceMs,
         (link, given) =>
-          link.call(rpcs.enter, message(core.header()), given).catch(classifyTimeout),
+          link
+            .call(rpcs.enter, attempt(core.header()), given)
+            .catch((thrown) => classify(thrown, leftMs())),
         { signal, waits: "place" },
       );
       place = answers[0] as LockResponse;
-      if (SESSION_PLACE.test(place.ownershipPath)) {
-        throw outdated("the locks and elections");
-      }
       return {
         core,
         rpcs,
@@ -117,12 +113,15 @@ async function wait(
         watch: await watchPlace(core, place, signal),
       };
     } catch (thrown) {
-      const which = { ownershipPath: "", name: request.name, claimId };
-      const left = place ? leavePlace(core, rpcs, place.ownershipPath) : leave(core, rpcs, which);
-      left.catch(() => {});
-      const endless = isEndless(timeoutMs) && thrown instanceof TimedOutError;
+      // If the only attempt was not authenticated, there is no place. A release would be refused as
+      // well, and each try of the caller would leave one more behind.
+      if (place !== undefined) {
+        void leave(core, rpcs, { ownershipPath: place.ownershipPath });
+      } else if (attemptsCount > 1 || !(thrown instanceof UnauthenticatedError)) {
+        void leave(core, rpcs, { ownershipPath: "", name: request.name, claimId });
+      }
       // NO_NODE: the place was deleted while it waited, or as soon as it was granted.
-      if (signal?.aborted || !(thrown instanceof NoNodeError || endless)) {
+      if (signal?.aborted || !(thrown instanceof NoNodeError)) {
         throw thrown;
       }
     }
@@ -130,52 +129,42 @@ async function wait(
 }
 
 /**
- * Throws the error of Lock or Campaign. A server's TIMEOUT that is not retriable says that others
- * hold the lock. A retriable one says nothing of the lock, and the call is repeated.
+ * Throws the error of Lock or Campaign. A TIMEOUT at the end of the wait that is not retriable says
+ * that others hold the lock. An error that says nothing of the lock becomes one that is retried.
  */
-function classifyTimeout(thrown: unknown): never {
-  if (thrown instanceof TimedOutError) {
-    throw thrown.retriable ? unavailable(thrown.message) : lockBusy(thrown);
+function classify(thrown: PandoError, leftMs: number): never {
+  if (thrown instanceof TimedOutError && !thrown.retriable && leftMs === 0) {
+    throw lockBusy(thrown);
   }
-  throw thrown;
+  const saysNothing = ["TIMEOUT", "COMPACTED", "SESSION_MOVED"].includes(thrown?.reason);
+  throw saysNothing ? unavailable(thrown.message) : thrown;
 }
 
-/**
- * Leaves a place that was granted. After a denial it throws, and keeps trying in the background:
- * the session's heartbeats would otherwise keep a place that nobody uses at the head of the queue.
- */
-async function leavePlace(core: Core, rpcs: QueueRpcs, ownershipPath: string): Promise<void> {
-  try {
-    await leave(core, rpcs, { ownershipPath });
-  } catch (thrown) {
-    if (isDenial(thrown)) {
-      const again = () => leavePlace(core, rpcs, ownershipPath);
-      core
-        .pause(deniedPauseMs())
-        .then(again)
-        .catch(() => {});
-    }
-    throw thrown;
-  }
-}
-
-/** Repeats the request until it is answered or the session has ended. */
+/** Repeats the release until the place is gone or the session has ended. It never throws. */
 async function leave(
   core: Core,
   rpcs: QueueRpcs,
   request: Omit<UnlockRequest, "header">,
 ): Promise<void> {
-  for (;;) {
+  const silenceMaxMs = Math.min(core.settings.operationTimeoutMs, CALL_SILENCE_MAX_MS);
+  for (let hasWarned = false; !core.isOver; hasWarned = true) {
     try {
       await core.call(FOREVER, (link, signal) =>
-        link.call(rpcs.leave, { ...request, header: core.header() }, signal),
+        link.call(rpcs.leave, { ...request, header: core.header() }, signal, { silenceMaxMs }),
       );
       return;
     } catch (thrown) {
-      if (!(thrown instanceof TimedOutError)) {
-        throw thrown;
+      // An invalid name has no place, and a session needs no permission for a place of its own.
+      const hasNoPlace = thrown instanceof InvalidError || thrown instanceof PermissionDeniedError;
+      if (hasNoPlace || thrown instanceof SessionLostError || core.isOver) {
+        return;
+      }
+      if (!hasWarned) {
+        const what = request.ownershipPath || request.name;
+        core.settings.log("warn", `cannot release ${what}, and will keep trying: ${thrown}`);
       }
     }
+    await core.pause(REFUSED_PAUSE_MS).catch(() => {});
   }
 }
 
@@ -187,23 +176,26 @@ async function watchPlace(
 ): Promise<Watch | undefined> {
   const watch = await core
     .watchState({ ...node(path), withData: false }, signal)
-    .catch(ignoreRefusal);
+    .catch(ignorePassing);
   if (watch?.initial[0]?.stat?.createRevision === fencingToken) {
     return watch;
   }
   watch?.close();
-  const isGone = await statOf(core, path, signal).then(
-    (stat) => stat?.createRevision !== fencingToken,
-    ignoreRefusal,
-  );
+  const isGone =
+    watch !== undefined ||
+    (await statOf(core, path, signal).then(
+      (stat) => stat?.createRevision !== fencingToken,
+      ignorePassing,
+    ));
   if (isGone) {
     throw noNode(`${path} was deleted`, path);
   }
   return undefined;
 }
 
-function ignoreRefusal(thrown: unknown): undefined {
-  if (!isRefusal(thrown)) {
+/** Throws the error of a watch, unless the next watch may work. */
+function ignorePassing(thrown: unknown): undefined {
+  if (!(isRefusal(thrown) || thrown instanceof CompactedError || thrown instanceof TimedOutError)) {
     throw thrown;
   }
 }
@@ -236,7 +228,7 @@ export class Claim {
     this.guard = equals(this.ownershipPath, CompareSubject.CREATE_REVISION, this.fencingToken);
     this.#follow().catch((why) => {
       if (this.#left === undefined) {
-        this.#left = this.#leave().catch(() => {}); // the place may still exist
+        this.#left = this.#leave(); // the place may still exist
         this.#lost.abort(why);
       }
     });
@@ -256,8 +248,8 @@ export class Claim {
   }
 
   /**
-   * Gives the place up. May be repeated, and does nothing after a loss. After TimedOutError or a
-   * denial, the release continues in the background.
+   * Gives the place up. May be repeated, and does nothing after a loss. After TimedOutError, the
+   * release continues in the background.
    */
   async release(options: CallOptions = {}): Promise<void> {
     checkOptions(options, CALL);
@@ -282,18 +274,11 @@ export class Claim {
     return this.#use.disposer(`the hold of ${this.ownershipPath}`, () => this.release());
   }
 
-  async #leave(): Promise<void> {
+  #leave(): Promise<void> {
     const { core, rpcs, watch } = this.#grant;
     this.#endHold();
     watch?.close();
-    try {
-      await leavePlace(core, rpcs, this.ownershipPath);
-    } catch (thrown) {
-      // The end of the session deletes the place.
-      if (!core.isOver && !(thrown instanceof SessionLostError)) {
-        throw thrown;
-      }
-    }
+    return leave(core, rpcs, { ownershipPath: this.ownershipPath });
   }
 
   /** Throws the reason when the place is lost. While there is no watch, it polls the node. */
@@ -320,8 +305,6 @@ async function outlast(watch: Watch): Promise<void> {
     }
     throw closed("the session was closed");
   } catch (thrown) {
-    if (!(thrown instanceof CompactedError)) {
-      ignoreRefusal(thrown);
-    }
+    ignorePassing(thrown);
   }
 }

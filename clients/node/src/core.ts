@@ -12,7 +12,6 @@ import {
   isFinal,
   lateAnswer,
   lost,
-  outdated,
   PandoError,
   SessionClosedError,
   SessionLostError,
@@ -24,7 +23,6 @@ import {
   wrongCluster,
 } from "./errors.js";
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
-import { GetRootRequest, NamespaceServiceService } from "./gen/pando/v1/namespace.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
 import {
   TreeServiceService,
@@ -38,6 +36,7 @@ import { type Answer, type Body, Operation } from "./operation.js";
 import { positive, type Settings } from "./options.js";
 import { OwnHolds } from "./own-holds.js";
 import type { ReadOptions } from "./requests.js";
+import { SilenceLimit } from "./silence.js";
 import { findPreferred, type Move, probe } from "./spreading.js";
 import { Connection } from "./stream.js";
 import { abortable, after, FOREVER, isEndless, onAbort, pause } from "./timers.js";
@@ -58,8 +57,9 @@ export type SessionEvent = "CONNECTED" | "SUSPENDED" | "RECONNECTED" | "LOST";
 
 // A link that lasted this long resets the pause between attempts.
 const LINK_GOOD_MS = 1000;
-// Pause between two attempts of a call, while the session notices that its link is broken.
-const CALL_PAUSE_MS = 20;
+// The pause between two attempts of a call. It doubles while they fail at once.
+const CALL_PAUSE_MIN_MS = 20;
+const CALL_PAUSE_MAX_MS = 320;
 const CLOSE_TIMEOUT_MS = 1000;
 
 /**
@@ -76,6 +76,7 @@ export class Core implements Lease {
   sharesData = false;
   state: SessionEvent | undefined;
   readonly ownHolds = new OwnHolds();
+  readonly pipelineSilence = new SilenceLimit();
 
   readonly #backlog = new Backlog();
   readonly #streams = new StreamBudget();
@@ -221,7 +222,7 @@ export class Core implements Lease {
   async #moveToPreferred(link: Link, ended: AbortSignal): Promise<Move> {
     for (;;) {
       const move = await findPreferred(this.#endpoints, this.settings, this, ended);
-      // A call that waits for a lock would lose its place with the connection.
+      // A program's own call to Lock may lack keepPlace, and would risk its place in a move.
       if (!this.#streams.hasPlaces && !this.#closing) {
         this.#beginMove(link, `moves to ${describe(move.address)}`);
         return move;
@@ -297,9 +298,6 @@ export class Core implements Lease {
       );
     }, attemptTimeoutMs);
     try {
-      if (this.settings.root !== "") {
-        await this.#checkRoot(link);
-      }
       if (this.id === 0n) {
         await this.#openOn(link);
       }
@@ -314,19 +312,6 @@ export class Core implements Lease {
       return link.ended;
     } finally {
       clearTimeout(silent);
-    }
-  }
-
-  /** Throws for an older server, which would ignore the root. */
-  async #checkRoot(link: Link): Promise<void> {
-    const request = GetRootRequest.fromPartial({});
-    try {
-      await link.read(NamespaceServiceService.getRoot, request, () => {}, this.#over.signal);
-    } catch (thrown) {
-      if (asPandoError(thrown).reason !== "UNIMPLEMENTED") {
-        throw thrown;
-      }
-      throw outdated("the root");
     }
   }
 
@@ -348,10 +333,7 @@ export class Core implements Lease {
   #leave(why: PandoError): void {
     const endpoints = this.#endpoints;
     endpoints.fail(why);
-    if (
-      this.#isFinal(why) ||
-      (this.id === 0n && this.settings.root !== "" && endpoints.allTooOld)
-    ) {
+    if (this.#isFinal(why)) {
       throw why;
     }
     if (this.state === "CONNECTED" || this.state === "RECONNECTED") {
@@ -483,9 +465,8 @@ export class Core implements Lease {
   }
 
   /**
-   * Runs `body`, which must be safe to repeat, until a server has answered it. A server that waits
-   * must know the deadline: a caller whose wait for a lock times out there leaves the queue, and
-   * one whose call is cancelled keeps its place. `waits`: the call waits for other clients.
+   * Runs `body`, which must be safe to repeat, until a server has answered it. `waits`: the call
+   * waits for other clients.
    */
   async call<A>(
     timeoutMs: number,
@@ -498,8 +479,9 @@ export class Core implements Lease {
     const timer = after(timeoutMs, () => given.abort(timedOut(timeoutMs, last)));
     const forget = onAbort(signal, (reason) => given.abort(reason));
     const repeat = async () => {
-      for (;;) {
+      for (let pauseMs = CALL_PAUSE_MIN_MS; ; pauseMs = Math.min(2 * pauseMs, CALL_PAUSE_MAX_MS)) {
         const link = await this.#linked(given.signal);
+        const began = performance.now();
         try {
           return await body(link, given.signal, deadline);
         } catch (thrown) {
@@ -513,7 +495,10 @@ export class Core implements Lease {
           }
           last = thrown;
         }
-        await pause(CALL_PAUSE_MS, given.signal);
+        if (performance.now() - began > CALL_PAUSE_MAX_MS) {
+          pauseMs = CALL_PAUSE_MIN_MS;
+        }
+        await pause(pauseMs, given.signal);
       }
     };
     try {

@@ -1,7 +1,6 @@
 import { Claim, claim, type Grant, type WaitOptions } from "./claim.js";
 import type { Core } from "./core.js";
 import {
-  isDenial,
   LockBusyError,
   noNode,
   type PandoError,
@@ -32,7 +31,7 @@ export class Leadership extends Claim {
   async proclaim(data: Data, options: CallOptions = {}): Promise<void> {
     const path = this.ownershipPath;
     const set = new Transaction(this.#core).if(this.guard).set(path, data);
-    if (!(await set.commit(options)).comparedTrue) {
+    if (!(await set.send(options)).comparedTrue) {
       throw noNode(`the leadership has ended: ${path} was deleted`, path);
     }
   }
@@ -103,10 +102,10 @@ async function* terms(
       try {
         yield leadership;
       } finally {
-        // After a timeout or a denial, the release goes on in the background.
+        // After a timeout, the release goes on in the background.
         await leadership
           .resign()
-          .catch((why) => why instanceof TimedOutError || isDenial(why) || Promise.reject(why));
+          .catch((why) => why instanceof TimedOutError || Promise.reject(why));
       }
     }
   } catch (thrown) {

@@ -77,11 +77,6 @@ export class Endpoints {
     return own < 0 ? ranked : ranked.slice(0, own);
   }
 
-  /** Whether every server lacks an rpc that the session's root needs. */
-  get allTooOld(): boolean {
-    return this.#errors.every((error) => error?.reason === "UNIMPLEMENTED");
-  }
-
   /** Whether at least half say so. One stray server must not end a client in an outage. */
   get areOfAnotherCluster(): boolean {
     const count = this.#errors.filter((error) => error?.reason === "WRONG_CLUSTER").length;

@@ -49,8 +49,10 @@ export class NoParentError extends PandoError {}
 export class NotEmptyError extends PandoError {}
 /** The node does not have the expected version. */
 export class BadVersionError extends PandoError {}
-/** A condition of commitOrFail() is false. */
+/** A lock's guard in commit() is false, or any condition in commitOrFail(). */
 export class CompareFailedError extends PandoError {}
+/** The transaction was applied, but the data that it read is gone. Do not run it again. */
+export class ResponseLostError extends PandoError {}
 /** The request is invalid: a path, another argument, an ACL, or its size. */
 export class InvalidError extends PandoError {}
 /** The session has ended. Its ephemeral nodes are deleted, or will be. */
@@ -100,6 +102,7 @@ const CLASSES: Record<string, typeof PandoError> = {
   COMPACTED: CompactedError,
   TIMEOUT: TimedOutError,
   WRONG_CLUSTER: WrongClusterError,
+  RESPONSE_LOST: ResponseLostError,
   // Reasons of this package, not of the servers.
   NO_SERVER: UnavailableError,
   COMPARE_FAILED: CompareFailedError,
@@ -151,12 +154,6 @@ export function noNode(text: string, path: string): PandoError {
   return make(text, "NO_NODE", status.NOT_FOUND, { path });
 }
 
-/** Returns the error for a feature that the server is too old for. */
-export function outdated(feature: string): PandoError {
-  const text = `the server does not support ${feature} of this client: upgrade the servers first`;
-  return make(text, "UNIMPLEMENTED", status.UNIMPLEMENTED);
-}
-
 export function timedOut(timeoutMs: number, last?: PandoError): PandoError {
   const why = last === undefined ? "" : `: ${last.message}`;
   return make(`not answered within ${timeoutMs} ms${why}`, "TIMEOUT", status.DEADLINE_EXCEEDED);
@@ -167,14 +164,29 @@ export function operationFailure(error: OperationError): PandoError {
   return make(error.message, Reason[error.reason] ?? `${error.reason}`, error.code, error.metadata);
 }
 
-/** Returns the error of a call. */
+/**
+ * Returns the error of a call. A status without Pando's details is a proxy's or the transport's,
+ * whatever its code. For example, gRPC reports the 404 of a proxy that has lost its route as
+ * UNIMPLEMENTED.
+ */
 export function callFailure(ended: StatusObject): PandoError {
   const info = errorInfo(ended.metadata);
   if (info !== undefined) {
     return make(ended.details, info.reason, ended.code, info.metadata);
   }
-  const refused = ended.code === status.UNIMPLEMENTED || ended.code === status.INVALID_ARGUMENT;
-  return make(ended.details, refused ? (status[ended.code] as string) : "NO_SERVER", ended.code);
+  return make(ended.details, "NO_SERVER", ended.code);
+}
+
+/**
+ * Throws the error of a call whose method the program has chosen. gRPC itself may have refused that
+ * method or its request, and then no retry helps.
+ */
+export function passOnRefusal(thrown: unknown): never {
+  const codes = [status.UNIMPLEMENTED, status.INVALID_ARGUMENT];
+  if (thrown instanceof UnavailableError && codes.includes(thrown.code)) {
+    throw make(thrown.text, status[thrown.code] as string, thrown.code);
+  }
+  throw thrown;
 }
 
 function errorInfo(metadata: Metadata): ErrorInfo | undefined {
@@ -191,7 +203,7 @@ function errorInfo(metadata: Metadata): ErrorInfo | undefined {
 
 /** Whether every other server would answer the same. */
 export function isFinal(error: PandoError): boolean {
-  const another = ["NO_SERVER", "WRONG_CLUSTER", "SESSION_MOVED", "UNIMPLEMENTED"];
+  const another = ["NO_SERVER", "WRONG_CLUSTER", "SESSION_MOVED"];
   return !another.includes(error.reason) && !error.retriable;
 }
 

@@ -19,6 +19,7 @@ export {
   NotEmptyError,
   PandoError,
   PermissionDeniedError,
+  ResponseLostError,
   SessionClosedError,
   SessionLostError,
   TimedOutError,

@@ -1,7 +1,7 @@
 import type { Backlog } from "./backlog.js";
 import { Beat } from "./beat.js";
 import type { Credentials } from "./credentials.js";
-import { isDenial, operationFailure, outdated, type PandoError, unavailable } from "./errors.js";
+import { isDenial, operationFailure, type PandoError, unavailable } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import {
   TreeServiceService,
@@ -11,15 +11,22 @@ import {
 import type { Lease } from "./lease.js";
 import { Pipeline } from "./pipeline.js";
 import { Queue } from "./queue.js";
+import { CALL_SILENCE_MAX_MS, SilenceLimit, SilenceTimer } from "./silence.js";
 import { type Connection, type Method, REOPEN_PAUSE_MS, Stream, shouldReopen } from "./stream.js";
 import { abortable, after, onAbort } from "./timers.js";
 import type { Watches } from "./watches.js";
 
-// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
-// enough, because a proxy may send them to a different server. The limit is at least half of the
-// session's timeout, and doubles whenever it is reached, so that a large message still gets through
-// a slow network.
+// The usual limit on the silence of a WatchMany, after which it is opened again. The limit is at
+// least half of the session's timeout.
 const WATCH_SILENCE_MAX_MS = 30_000;
+
+/** When one attempt of a call ends without an answer. */
+export interface CallLimits {
+  /** The server is told of it. */
+  deadline?: Date;
+  /** After this long without a message, it fails as if its connection had broken. Default: 20 s. */
+  silenceMaxMs?: number;
+}
 
 interface Held {
   header: ResponseHeader | undefined;
@@ -47,8 +54,8 @@ export class Link {
   /** Set during the pause before the next WatchMany stream. */
   #reopen: NodeJS.Timeout | undefined;
   /** Fires when the WatchMany stream has been silent for too long. */
-  #silence: NodeJS.Timeout | undefined;
-  #silenceMaxMs = WATCH_SILENCE_MAX_MS;
+  #silence: SilenceTimer | undefined;
+  readonly #silenceLimit = new SilenceLimit();
   #denied: (() => void) | undefined;
 
   constructor(connection: Connection, lease: Lease, watches: Watches) {
@@ -85,7 +92,6 @@ export class Link {
   }
 
   serve(): void {
-    this.#silenceMaxMs = Math.max(WATCH_SILENCE_MAX_MS, this.#lease.timeoutMs / 2);
     this.#beat = new Beat(this.#connection, this.#lease, (why) => this.fail(why));
     this.wake();
     this.#pipeline?.serve();
@@ -114,19 +120,27 @@ export class Link {
     request: Q,
     message: (received: A) => void,
     signal: AbortSignal,
-    deadline?: Date,
+    { deadline, silenceMaxMs = CALL_SILENCE_MAX_MS }: CallLimits = {},
   ): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#mustLast();
       signal.throwIfAborted();
       const end = (why?: unknown) => {
         stream.cancel();
+        clearTimeout(silence);
         this.#onEnd.delete(end);
         forget();
         this.noteError(why);
         why === undefined ? resolve() : reject(why);
       };
-      const stream = new Stream(this.#connection, method, message, end, deadline);
+      const receive = (received: A) => {
+        silence?.refresh();
+        message(received);
+      };
+      const stream = new Stream(this.#connection, method, receive, end, deadline);
+      const silence = after(silenceMaxMs, () =>
+        end(unavailable(`the server has been silent for ${silenceMaxMs} ms`)),
+      );
       this.#onEnd.add(end);
       const forget = onAbort(signal, end);
       stream.send(request);
@@ -145,7 +159,7 @@ export class Link {
     this.#beat?.cancel();
     this.#watch?.cancel();
     clearTimeout(this.#reopen);
-    clearTimeout(this.#silence);
+    this.#silence?.cancel();
     this.#watches.disconnected();
     for (const held of this.#held.clear()) {
       held.lost(why);
@@ -162,10 +176,10 @@ export class Link {
     method: Method<Q, A>,
     request: Q,
     signal: AbortSignal,
-    deadline?: Date,
+    limits?: CallLimits,
   ): Promise<A[]> {
     const answers: A[] = [];
-    await this.read(method, request, (answer) => answers.push(answer), signal, deadline);
+    await this.read(method, request, (answer) => answers.push(answer), signal, limits);
     for (const { header } of answers) {
       this.#mustLast();
       await abortable(new Promise<void>((told, lost) => this.hold(header, told, lost)), signal);
@@ -215,15 +229,21 @@ export class Link {
   }
 
   #openWatch(): Stream<WatchManyRequest, WatchManyResponse> {
-    this.#silence = after(this.#silenceMaxMs, () => {
-      this.#silenceMaxMs *= 2;
-      this.#reopenWatch();
-    });
+    const usualMs = Math.max(WATCH_SILENCE_MAX_MS, this.#lease.timeoutMs / 2);
+    const silence = new SilenceTimer(usualMs, this.#silenceLimit, () => this.#reopenWatch());
+    this.#silence = silence;
+    silence.restart();
+    let hasOpened = false;
     return new Stream(
       this.#connection,
       TreeServiceService.watchMany,
       (response) => {
-        this.#silence?.refresh();
+        // The opening response says nothing of a large message that may follow it.
+        if (hasOpened) {
+          this.#silenceLimit.noteAnswer();
+        }
+        hasOpened = true;
+        silence.restart();
         this.#lease.heard(response.header);
         this.#watches.take(response);
         for (const { error } of response.ended) {
@@ -231,12 +251,9 @@ export class Link {
         }
       },
       (error) => {
-        clearTimeout(this.#silence);
+        silence.cancel();
         if (shouldReopen(error)) {
           this.#reopenWatch();
-        } else if (error?.reason === "UNIMPLEMENTED") {
-          this.#watch = undefined;
-          this.#watches.end(outdated("the watches"));
         } else if (error !== undefined && isDenial(error)) {
           // The other streams were accepted earlier, and keep the session alive.
           this.#watch = undefined;

@@ -59,6 +59,7 @@ export class Observer extends Feed<ElectionLeader | null> {
       this.#standing.markWorking();
       this.#receive(response);
     };
+    // The stream has no progress messages, so the limit on silence renews a quiet one, too.
     await link.read(ElectionServiceService.observe, request, message, signal);
     throw unavailable("the server is going away");
   }

@@ -33,7 +33,10 @@ export class Operation {
 
   constructor(body: Body, linearizable: boolean, timeoutMs: number, late: () => PandoError) {
     this.#body = body;
-    this.isWrite = !READS.has(body.$case);
+    this.isWrite =
+      body.$case === "transact"
+        ? body.value.thenOperations.length + body.value.elseOperations.length > 0
+        : !READS.has(body.$case);
     this.linearizable = linearizable && !this.isWrite;
     this.answer = new Promise((resolve, reject) => {
       this.#resolve = resolve;

@@ -9,6 +9,7 @@ import {
 } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
 import type { Operation } from "./operation.js";
+import { SilenceTimer } from "./silence.js";
 import { type Connection, type Method, Stream } from "./stream.js";
 
 // Temporary errors: the operation is resent to another server.
@@ -56,6 +57,9 @@ export class Pipeline {
   readonly #lease: Lease;
   readonly #backlog: Backlog;
   readonly #stream: Stream<Batch, PipelineResponse>;
+  readonly #silence: SilenceTimer;
+  /** How many operations the server has not answered, even if their callers have given up. */
+  #owedCount = 0;
   #attach: (() => void) | undefined;
   #serving = false;
 
@@ -63,6 +67,9 @@ export class Pipeline {
     this.#host = host;
     this.#lease = lease;
     this.#backlog = backlog;
+    this.#silence = new SilenceTimer(lease.timeoutMs / 2, lease.pipelineSilence, (ms) =>
+      host.fail(unavailable(`the server has answered no request for ${ms} ms`)),
+    );
     this.attached = new Promise((resolve) => {
       this.#attach = resolve;
     });
@@ -93,12 +100,17 @@ export class Pipeline {
       if (operations[0]?.linearizable) {
         header.consistency = Consistency.LINEARIZABLE;
       }
+      if (this.#owedCount === 0) {
+        this.#silence.restart();
+      }
+      this.#owedCount += operations.length;
       this.#stream.send({ header, operations });
     }
   }
 
   cancel(): void {
     this.#serving = false;
+    this.#silence.cancel();
     this.#stream.cancel();
   }
 
@@ -108,6 +120,13 @@ export class Pipeline {
       this.#attach();
       this.#attach = undefined;
       return;
+    }
+    this.#lease.pipelineSilence.noteAnswer();
+    this.#owedCount -= response.results.length;
+    if (this.#owedCount > 0) {
+      this.#silence.restart();
+    } else {
+      this.#silence.pause();
     }
     this.#host.hold(
       response.header,

@@ -8,11 +8,12 @@ import {
   NodeExistsError,
   type PandoError,
   PermissionDeniedError,
+  SessionLostError,
   timedOut,
   WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
-import { CompareSubject, EventKind, type TransactResponse } from "./gen/pando/v1/tree.js";
+import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
 import { SingleUse } from "./single-use.js";
 import type { Standing } from "./standing.js";
@@ -24,6 +25,9 @@ import { node } from "./watch.js";
 
 // A write without a timeout is answered unless its session ends, so its outcome is never in doubt.
 const UNTIL_ANSWERED = { timeoutMs: FOREVER };
+
+// Pause between attempts while the path has a node that the session may not watch.
+const HIDDEN_NODE_PAUSE_MS = 1000;
 
 // A denial counts as final after this many renewals of the identities. One is not enough, because
 // it may have begun before the password was changed.
@@ -53,7 +57,7 @@ export class Registration {
   /** It is open once it has had its node. */
   readonly #standing: Standing;
   #data: Buffer | undefined;
-  /** The node that it has created last. That may exist although the session cannot see it. */
+  /** The node that it has created last. */
   #node: { core: Core; createRevision: bigint } | undefined;
   /** Whether #node is known to exist. */
   #isPresent = false;
@@ -144,11 +148,17 @@ export class Registration {
     });
   }
 
-  /** Deletes the node if it is this registration's own. */
+  /**
+   * Deletes the node if it is this registration's own. If a server fails that, it throws the error,
+   * and keeps trying in the background.
+   */
   close(): Promise<void> {
-    this.#closed ??= this.#remove().finally(() =>
-      this.#life.abort(closed("the registration was closed")),
-    );
+    this.#closed ??= this.#remove()
+      .catch((why) => {
+        void this.#keepRemoving();
+        throw why;
+      })
+      .finally(() => this.#life.abort(closed("the registration was closed")));
     return this.#closed;
   }
 
@@ -190,8 +200,7 @@ export class Registration {
         await this.#ifOwn((transaction) => transaction.delete(this.path));
         this.#node = undefined;
       } catch (thrown) {
-        // A session without access is denied if its node is already gone. An older server denies it
-        // even if the node exists, so #node is kept for a later attempt.
+        // A session may always delete its own node, so a denial means that the node is gone.
         if (!(thrown instanceof PermissionDeniedError)) {
           throw thrown;
         }
@@ -199,17 +208,45 @@ export class Registration {
     });
   }
 
-  /** Keeps the node in existence for as long as the session and the watch last. */
-  async #keep(core: Core, opened: () => void): Promise<void> {
+  /** Repeats the deletion until the node is gone or its session has ended. */
+  async #keepRemoving(): Promise<void> {
+    for (let core = this.#node?.core; core?.isOver === false;) {
+      try {
+        await core.pause(REFUSED_PAUSE_MS);
+        return await this.#remove();
+      } catch {
+        // The next round tries again.
+      }
+    }
+  }
+
+  /** Keeps the node in existence for as long as the session lasts and has access. */
+  async #keep(core: Core, opened: () => void): Promise<never> {
+    for (;;) {
+      await this.#follow(core, opened).catch((thrown) => {
+        if (!(thrown instanceof PermissionDeniedError)) {
+          throw thrown;
+        }
+      });
+      // The attempt to create the node tells whether the session is shut out, or the path has
+      // another session's node that this one may not read.
+      this.#isPresent = false;
+      await this.#restore(core, undefined);
+      if (!this.#isPresent) {
+        await pause(HIDDEN_NODE_PAUSE_MS, this.#life.signal);
+      }
+    }
+  }
+
+  /** Keeps the node in existence until the watch of its path fails. */
+  async #follow(core: Core, opened: () => void): Promise<never> {
     const { signal } = this.#life;
     const watch = await core
       .watchState({ ...node(this.path), withData: false }, signal)
       .catch(async (thrown) => {
         if (this.#standing.isOpen && isRefusal(thrown)) {
-          await this.#mend(
-            core,
-            await statOf(core, this.path, signal).catch((why) => this.#unread(why)),
-          );
+          const stat = await statOf(core, this.path, signal).catch((why) => this.#unread(why));
+          await this.#mend(core, stat);
         }
         throw thrown;
       });
@@ -220,11 +257,12 @@ export class Registration {
         if (this.#standing.isOpen) {
           opened();
         }
-        // While another client has the path, this polls, because an ACL may hide that node's
-        // deletion.
-        const last = (await watch.takeAll(this.#isPresent ? FOREVER : REFUSED_PAUSE_MS)).at(-1);
+        const last = (await watch.takeAll()).at(-1);
         signal.throwIfAborted();
-        stat = last?.kind === EventKind.DELETED ? undefined : last?.stat;
+        if (last === undefined) {
+          throw closed("the session was closed");
+        }
+        stat = last.kind === EventKind.DELETED ? undefined : last.stat;
       }
     } finally {
       forget();
@@ -232,27 +270,23 @@ export class Registration {
     }
   }
 
-  /** Treats an unreadable node as missing, as a watch does. The attempt to create it tells more. */
-  #unread(thrown: PandoError): undefined {
-    if (!(thrown instanceof PermissionDeniedError)) {
-      if (isRefusal(thrown) && !this.registered) {
-        this.#standing.error = thrown;
-      }
-      throw thrown;
+  /** Throws the error of a read of the node, and shows it in `error` if it is a refusal. */
+  #unread(thrown: PandoError): never {
+    if (isRefusal(thrown) && !this.registered) {
+      this.#standing.error = thrown;
     }
+    throw thrown;
   }
 
-  /**
-   * Restores the node, unless `stat` shows that it is intact or that another client has the path.
-   */
+  /** Restores the node unless `stat` shows that it is intact. If the path is taken, `error` says so. */
   async #mend(core: Core, stat: Stat | undefined): Promise<void> {
     this.#isPresent = stat !== undefined && stat.createRevision === this.#node?.createRevision;
     const hasOldData = this.#isPresent && this.#isStale;
     if (stat !== undefined && (hasOldData || this.#successors.hasEnded(stat.ephemeralOwner))) {
       await this.#restore(core, stat.ephemeralOwner);
-    } else if (stat === undefined || !this.#standing.isOpen) {
+    } else if (!this.#isPresent) {
       await this.#restore(core, undefined);
-    } else if (this.#isPresent) {
+    } else {
       this.#standing.markWorking();
     }
   }
@@ -290,41 +324,12 @@ export class Registration {
         transaction.if(equals(path, CompareSubject.EPHEMERAL_OWNER, owner));
         create(transaction.delete(path)).else();
       }
-      const { header } = await create(transaction)
-        .commit(UNTIL_ANSWERED)
-        .catch((why) => this.#replaceHidden(core, create, why));
+      const { header } = await create(transaction).send(UNTIL_ANSWERED);
       this.#node = { core, createRevision: header?.revision ?? 0n };
       this.#isPresent = true;
       this.#isStale = false;
       this.#standing.markWorking();
     });
-  }
-
-  /**
-   * Continues after a create has failed. The node that was in the way may be the registration's
-   * own, unreadable because its ACL names an earlier password. If so, it is replaced. Otherwise
-   * this throws `failure`.
-   */
-  async #replaceHidden(
-    core: Core,
-    create: (transaction: Transaction) => Transaction,
-    failure: unknown,
-  ): Promise<TransactResponse> {
-    if (!(failure instanceof NodeExistsError) || this.#node?.core !== core) {
-      throw failure;
-    }
-    const own = equals(this.path, CompareSubject.CREATE_REVISION, this.#node.createRevision);
-    const response = await create(new Transaction(core).if(own).delete(this.path))
-      .commit(UNTIL_ANSWERED)
-      .catch((why) => {
-        // A session may compare its own node, so a denial means that the node is another client's.
-        throw why instanceof PermissionDeniedError ? failure : why;
-      });
-    if (!response.comparedTrue) {
-      this.#node = undefined;
-      throw failure;
-    }
-    return response;
   }
 
   async #ifOwn(operation: (transaction: Transaction) => Transaction): Promise<void> {
@@ -334,10 +339,10 @@ export class Registration {
     const { core, createRevision } = this.#node;
     const own = equals(this.path, CompareSubject.CREATE_REVISION, createRevision);
     try {
-      await operation(new Transaction(core).if(own)).commit(UNTIL_ANSWERED);
+      await operation(new Transaction(core).if(own)).send(UNTIL_ANSWERED);
     } catch (thrown) {
       // The node ends with its session.
-      if (!core.isOver && !isRecoverable(thrown)) {
+      if (!core.isOver && !(thrown instanceof SessionLostError)) {
         throw thrown;
       }
     }

@@ -4,7 +4,7 @@ import type { WaitOptions } from "./claim.js";
 import type { Core, SessionEvent } from "./core.js";
 import { Discovery } from "./discovery.js";
 import { campaign, type Leadership, type Leaderships, leaderships } from "./election.js";
-import { invalid, NoNodeError } from "./errors.js";
+import { CompactedError, invalid, NoNodeError, passOnRefusal, timedOut } from "./errors.js";
 import type { Feed } from "./feed.js";
 import { Consistency, type RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import { type ElectionLeader, ElectionServiceService } from "./gen/pando/v1/election.js";
@@ -71,6 +71,8 @@ const WAITING_METHODS: readonly string[] = [
   LockServiceService.lock.path,
   ElectionServiceService.campaign.path,
 ];
+// The most entries that a server puts into one page of a list.
+const PAGE_SIZE = 10_000;
 const LIST = schemaOf(ListRequest.fromPartial({}), "pageToken");
 const WALK = schemaOf(WalkRequest.fromPartial({}));
 const SET_ACL = schemaOf(SetAclRequest.fromPartial({}), "acl");
@@ -222,20 +224,29 @@ export class Session {
     return this.#ask({ $case: "delete", value }, options);
   }
 
-  /** Returns all children, ordered by name. Reads them page by page. */
+  /** Returns all children as of one revision, ordered by name. */
   async children(
     path: string,
     options: ReadOptions & Without<Fields<typeof ListRequest>, "path" | "pageToken"> = {},
   ): Promise<ListEntry[]> {
     checkOptions(options, LIST, CALL);
-    const entries: ListEntry[] = [];
-    const value = ListRequest.fromPartial({ ...options, path });
-    do {
-      const page = await this.#ask({ $case: "list", value: { ...value } }, options);
-      entries.push(...page.entries);
-      value.pageToken = page.nextPageToken;
-    } while (value.pageToken.length > 0);
-    return entries;
+    const first = ListRequest.fromPartial({ ...options, path });
+    first.pageSize ||= PAGE_SIZE;
+    const timeoutMs = this.#handle.timeoutOf(options);
+    const until = performance.now() + timeoutMs;
+    for (;;) {
+      try {
+        return await this.#allPages(first, options);
+      } catch (thrown) {
+        // After COMPACTED, the server has forgotten the first page's revision.
+        if (!(thrown instanceof CompactedError)) {
+          throw thrown;
+        }
+        if (performance.now() >= until) {
+          throw timedOut(timeoutMs, thrown);
+        }
+      }
+    }
   }
 
   /** Returns a subtree as of one revision, with that revision. Parents precede children. */
@@ -330,7 +341,7 @@ export class Session {
     options: ReadOptions = {},
   ): Promise<A> {
     checkOptions(options, CALL);
-    const [answer] = await this.#call(method, request as Q, options);
+    const [answer] = await this.#call(method, request as Q, options, true);
     return answer as A;
   }
 
@@ -366,7 +377,10 @@ export class Session {
 
   /** Returns the leader of an election, or null if there is none. */
   async leader(path: string, options: ReadOptions = {}): Promise<ElectionLeader | null> {
-    return (await this.call(ElectionServiceService.leader, { name: path }, options)).leader ?? null;
+    checkOptions(options, CALL);
+    const request = { header: undefined, name: path };
+    const [answer] = await this.#call(ElectionServiceService.leader, request, options);
+    return answer?.leader ?? null;
   }
 
   /**
@@ -412,11 +426,27 @@ export class Session {
     return this.#handle.ask(body, this.#handle.timeoutOf(options), options);
   }
 
-  /** Returns all responses of an rpc outside the Pipeline. */
+  async #allPages(first: ListRequest, options: ReadOptions): Promise<ListEntry[]> {
+    const entries: ListEntry[] = [];
+    let { pageToken } = first;
+    do {
+      const page = await this.#ask({ $case: "list", value: { ...first, pageToken } }, options);
+      entries.push(...page.entries);
+      pageToken = page.nextPageToken;
+    } while (pageToken.length > 0);
+    return entries;
+  }
+
+  /**
+   * Returns all responses of an rpc outside the Pipeline. The program has chosen the method of a
+   * generic call, so the servers may lack it, or may need any time for it. Every other call is
+   * repeated after a silence or a proxy's refusal.
+   */
   #call<Q, A extends { header?: ResponseHeader | undefined }>(
     method: Method<Q, A>,
     request: Q,
     options: ReadOptions,
+    isGeneric = false,
   ): Promise<A[]> {
     // gRPC would report an encoder's error like a broken connection, and the call would be repeated.
     const fields = { ...request, header: undefined };
@@ -428,7 +458,12 @@ export class Session {
     return this.#handle.use(this.#handle.timeoutOf(options), options.signal, (core, leftMs) =>
       core.call(
         leftMs,
-        (link, signal, deadline) => link.call(method, message(core), signal, deadline),
+        (link, signal, deadline) =>
+          isGeneric
+            ? link
+                .call(method, message(core), signal, { deadline, silenceMaxMs: FOREVER })
+                .catch(passOnRefusal)
+            : link.call(method, message(core), signal, { deadline }),
         { signal: options.signal, waits },
       ),
     );

@@ -4,10 +4,7 @@ import type { Stat } from "./gen/pando/v1/common.js";
 import { GetRequest } from "./gen/pando/v1/tree.js";
 import { abortable, FOREVER } from "./timers.js";
 
-/**
- * Returns the Stat of a node, or undefined if there is none, and waits without a limit. Unlike a
- * watch, which omits a node that the session may not read, it throws PermissionDeniedError then.
- */
+/** Returns the Stat of a node, or undefined if there is none, and waits without a limit. */
 export async function statOf(
   core: Core,
   path: string,

@@ -1,5 +1,5 @@
 import type { Core } from "./core.js";
-import { compareFailed } from "./errors.js";
+import { compareFailed, type PandoError } from "./errors.js";
 import {
   type Compare,
   CompareRelation,
@@ -25,6 +25,15 @@ import { CALL, checkOptions, VERSIONED } from "./validation.js";
 /** Returns the condition that a number of a node has a value. */
 export function equals(path: string, subject: CompareSubject, number: bigint): Compare {
   return { path, subject, relation: CompareRelation.EQUAL, number };
+}
+
+function isGuard({ path, subject, relation, number }: Compare): boolean {
+  return (
+    subject === CompareSubject.CREATE_REVISION &&
+    relation === CompareRelation.EQUAL &&
+    number > 0n &&
+    /\/session-[^/]*$/.test(path)
+  );
 }
 
 /**
@@ -98,21 +107,51 @@ export class Transaction {
     return this.#add({ $case: "get", value: GetRequest.fromPartial({ path }) });
   }
 
-  /** Runs the transaction. `comparedTrue` of the response tells which operations ran. */
+  /**
+   * Runs the transaction. `comparedTrue` of the response tells which operations ran. Throws
+   * CompareFailedError if a lock's guard is false and there is no else() branch.
+   */
   async commit(options: CallOptions = {}): Promise<TransactResponse> {
+    const response = await this.send(options);
+    if (!response.comparedTrue && (await this.#hasUnhandledFalseGuard(options))) {
+      throw this.#failure();
+    }
+    return response;
+  }
+
+  /** Commits, and throws CompareFailedError if any condition is false. */
+  async commitOrFail(options: CallOptions = {}): Promise<TransactResponse> {
+    const response = await this.send(options);
+    if (!response.comparedTrue) {
+      throw this.#failure();
+    }
+    return response;
+  }
+
+  /** @internal Runs the transaction, and reports every false condition in the response. */
+  async send(options: CallOptions): Promise<TransactResponse> {
     checkOptions(options, CALL);
     const timeoutMs = this.#core.timeoutOf(options);
     return this.#core.ask({ $case: "transact", value: this.#request }, timeoutMs, options);
   }
 
-  /** Commits, and throws CompareFailedError if a condition, such as a guard, is false. */
-  async commitOrFail(options: CallOptions = {}): Promise<TransactResponse> {
-    const response = await this.commit(options);
-    if (!response.comparedTrue) {
-      const paths = this.#request.compares.map((compare) => compare.path).join(", ");
-      throw compareFailed(`a condition of the transaction on ${paths} is false`);
+  /** Must be called only after the conditions have been found false. */
+  async #hasUnhandledFalseGuard(options: CallOptions): Promise<boolean> {
+    const { compares, elseOperations } = this.#request;
+    const guards = compares.filter(isGuard);
+    if (guards.length === 0 || elseOperations.length > 0) {
+      return false;
     }
-    return response;
+    if (guards.length === compares.length) {
+      return true;
+    }
+    // Asking later is sound, because a guard never becomes true again.
+    return !(await new Transaction(this.#core).if(...guards).send(options)).comparedTrue;
+  }
+
+  #failure(): PandoError {
+    const paths = this.#request.compares.map((compare) => compare.path).join(", ");
+    return compareFailed(`a condition of the transaction on ${paths} is false`);
   }
 
   #add(operation: TransactOperation["operation"]): this {

@@ -104,6 +104,11 @@ export class Ensemble {
     return (await this.#ask(`front ${server}`)).endpoint;
   }
 
+  /** Returns a proxy for the faults "unroute" and "reroute". "silence" stops only this rpc. */
+  async fickle(rpc: string): Promise<string> {
+    return (await this.#ask(`fickle ${rpc}`)).endpoint;
+  }
+
   /** Returns a front that keeps back the first request with this path, until `deliver`. */
   async strand(server: number, path: string): Promise<string> {
     return (await this.#ask(`strand ${server} ${path}`)).endpoint;
@@ -123,6 +128,8 @@ export class Ensemble {
       | "restore"
       | "replace"
       | "restart"
+      | "unroute"
+      | "reroute"
       | "latch",
     front: string,
   ): Promise<void> {
@@ -185,7 +192,7 @@ export class Ensemble {
       | "roomy"
       | "http"
       | "nginx"
-      | `balancer${"" | " apart" | " rootless" | " fragile"}`,
+      | `balancer${"" | " apart" | " fragile"}`,
   ): Promise<string> {
     return (await this.#ask(kind)).endpoint;
   }

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import {
+  CompareFailedError,
   InvalidError,
   NoNodeError,
   PermissionDeniedError,
@@ -46,7 +47,7 @@ test("lock_excludes", async () => {
   const lock = await one.lock(world.root, { timeoutMs: 0 });
   await lock.release();
   await lock.release();
-  assert.equal((await one.transaction().if(lock.guard).commit()).comparedTrue, false);
+  await failure(CompareFailedError, one.transaction().if(lock.guard).commit());
   assert.ok(!lock.held && !lock.lost.aborted);
 });
 

@@ -8,7 +8,6 @@ import {
   NoNodeError,
   NoSpaceError,
   node,
-  PandoError,
   PermissionDeniedError,
   subtree,
   TimedOutError,
@@ -57,12 +56,8 @@ test("root_refused", async () => {
   ] as const) {
     await assert.rejects(connect(list), says);
   }
-  const old = (await world.ensemble.other("balancer rootless")) + world.root;
-  const refused = await failure(PandoError, world.connect(old));
-  assert.equal(refused.reason, "UNIMPLEMENTED");
-  assert.match(refused.message, /upgrade the servers/);
   const good = world.ensemble.endpoint(1);
-  await (await world.connect([old, good + world.root])).create("/a");
+  await (await world.connect(good + world.root)).create("/a");
   assert.deepEqual(await world.names(await world.connect(`${good}/`)), ["a"]);
 });
 

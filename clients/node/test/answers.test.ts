@@ -1,0 +1,166 @@
+/** What a call returns with success is what happened, and a watch follows or says that it cannot. */
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
+import {
+  CompareFailedError,
+  NodeExistsError,
+  NoNodeError,
+  node,
+  PermissionDeniedError,
+  ResponseLostError,
+  TimedOutError,
+} from "../src/index.js";
+import { PipelineOperation } from "../src/v1.js";
+import { eventually, failure, PATIENCE_MS, PATIENT, World } from "./world.js";
+
+const world = new World();
+const [OPEN, HIDDEN] = ["world:anyone:cdrwa", "world:anyone:cdwa"];
+const PAGE_SIZE = 10_000;
+
+test("response_lost", async () => {
+  const front = await world.ensemble.front(1);
+  const [session, other] = [await world.connect(front, PATIENT), await world.connect()];
+  const job = `${world.root}/job`;
+  const takeWithResend = async (data: string) => {
+    await session.put(job, data);
+    await other.sync();
+    await world.ensemble.fault("mute", front);
+    const cut = async () => {
+      await eventually("the deletion", async () => !(await other.exists(job)));
+      await world.ensemble.fault("cut", front);
+    };
+    const [taken] = await Promise.all([session.transaction().get(job).delete(job).commit(), cut()]);
+    return taken.results[0]?.result;
+  };
+  const small = await takeWithResend("small");
+  assert.equal(small?.$case === "get" && `${small.value.data}`, "small");
+  const lost = await failure(ResponseLostError, takeWithResend("x".repeat(300 << 10)));
+  assert.match(lost.message, /was applied/);
+  assert.deepEqual([lost.maybeApplied, lost.retriable], [true, false]);
+});
+
+test("list_of_one_revision", async () => {
+  const { endpoint, direct } = await world.ensemble.forgetful();
+  const writer = await world.connect(direct, PATIENT);
+  const names = Array.from({ length: PAGE_SIZE + 1 }, (_, i) => `m${`${i}`.padStart(5, "0")}`);
+  await writer.create("/list");
+  await Promise.all(names.map((name) => writer.create(`/list/${name}`)));
+  let pagesCount = 0;
+  let beforeSecondPage: () => Promise<unknown>;
+  const interceptor: Interceptor = (options, next) =>
+    new InterceptingCall(next(options), {
+      async sendMessage(message, send) {
+        const first = message.operations?.[0];
+        const isList = first && PipelineOperation.decode(first.encoded).operation?.$case === "list";
+        if (isList && ++pagesCount === 2) {
+          await beforeSecondPage();
+        }
+        send(message);
+      },
+    });
+  const reader = await world.connect(direct, { ...PATIENT, interceptors: [interceptor] });
+  const list = async () => (await reader.children("/list")).map((entry) => entry.name);
+  const rename = (from: string, to: string) =>
+    writer.transaction().delete(`/list/${from}`).create(`/list/${to}`).commit();
+
+  beforeSecondPage = () => rename("m00000", "z");
+  assert.deepEqual([await list(), pagesCount], [names, 2]);
+  pagesCount = 0;
+  beforeSecondPage = async () => {
+    await rename("z", "m00000");
+    await world.ensemble.fault("compact", endpoint);
+  };
+  assert.deepEqual([await list(), pagesCount], [names, 4]);
+});
+
+test("read_without_leader", async () => {
+  const { ensemble, root } = world;
+  const leader = await ensemble.leader();
+  const [own, other] = [1, 2, 3].filter((server) => server !== leader) as [number, number];
+  // No heartbeat is due during the test, so only the server's refusal can fail a read.
+  const options = { ...PATIENT, sessionTimeoutMs: 180_000 };
+  const session = await world.connect(ensemble.endpoint(own), options);
+  await session.campaign(`${root}/boss`);
+  await ensemble.kill(leader);
+  await ensemble.kill(other);
+  const brief = { timeoutMs: 1000 };
+  await eventually("a read that fails", () =>
+    session.leader(`${root}/boss`, brief).then(
+      () => false,
+      (why) => why instanceof TimedOutError,
+    ),
+  );
+  for (const read of ["walk", "get", "exists", "children"] as const) {
+    await failure(TimedOutError, session[read](root, brief));
+  }
+  await ensemble.heal();
+  assert.ok(await session.leader(`${root}/boss`));
+});
+
+test("hidden_node", async () => {
+  const [session, path] = [await world.connect(undefined, PATIENT), `${world.root}/db`];
+  await session.create(path, "one");
+  const [watch, cache] = [await session.watch(node(path)), await session.cache(world.root)];
+  const seen: string[] = [];
+  cache.listen(({ kind, node }) => seen.push(`${kind} ${node?.data} ${cache.error}`));
+
+  await session.setAcl(path, HIDDEN);
+  assert.ok(cache.stale || cache.get(path) === undefined);
+  await failure(PermissionDeniedError, watch.take(PATIENCE_MS));
+  await failure(PermissionDeniedError, session.watch(node(path)));
+  await failure(PermissionDeniedError, session.cache(path));
+  await eventually("the cache without the node", () => !cache.stale && seen.length > 0);
+  await session.set(path, "two");
+  await session.setAcl(path, OPEN);
+  await eventually("the node", () => seen.length > 1);
+  assert.deepEqual(seen, ["deleted undefined undefined", "created two undefined"]);
+
+  await session.setAcl(world.root, HIDDEN);
+  await eventually("the denial", () => cache.error instanceof PermissionDeniedError);
+  assert.ok(cache.stale);
+  await session.setAcl(world.root, OPEN);
+  await eventually("access", () => cache.error === undefined && !cache.stale);
+});
+
+test("a session's own nodes may be hidden", async () => {
+  const [session, other] = [await world.connect(undefined, PATIENT), await world.connect()];
+  const registration = await session.register(`${world.root}/member`, "", { acl: HIDDEN });
+  const lock = await session.lock(`${world.root}/lock`);
+  await session.setAcl(lock.ownershipPath, HIDDEN);
+  await session.sync();
+  assert.deepEqual([lock.held, registration.registered], [true, true]);
+  await other.delete(lock.ownershipPath);
+  await eventually("the loss of the lock", () => lock.lost.reason instanceof NoNodeError);
+  await other.delete(registration.path);
+  await eventually("the node", async () => (await world.names(other)).includes("member"));
+});
+
+test("register_behind_hidden_node", async () => {
+  const [session, other] = [await world.connect(undefined, PATIENT), await world.connect()];
+  const path = `${world.root}/member`;
+  await other.create(path, null, { ephemeral: true, acl: HIDDEN });
+  await session.sync();
+  await failure(NodeExistsError, session.register(path));
+  const waiting = session.register(path, "", { wait: true, timeoutMs: PATIENCE_MS });
+  await failure(TimedOutError, session.register(path, "", { wait: true, timeoutMs: 500 }));
+  await other.delete(path);
+  assert.ok((await waiting).registered);
+});
+
+test("false_guard", async () => {
+  const { root } = world;
+  const session = await world.connect(undefined, PATIENT);
+  for (const mode of [{}, { shared: true }, { permits: 2 }]) {
+    const lock = await session.lock(`${root}/lock`, mode);
+    const write = () => session.transaction().if(lock.guard).set(root, "late");
+    assert.equal((await write().ifVersion(root, 7n).commit()).comparedTrue, false);
+    await lock.release();
+    for (const each of [write(), write().ifVersion(root, 0n), write().ifVersion(root, 7n)]) {
+      await failure(CompareFailedError, each.commit());
+    }
+    assert.equal((await write().else().get(root).commit()).comparedTrue, false);
+  }
+  assert.equal((await session.get(root)).stat?.version, 0n);
+});
