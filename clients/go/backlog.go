@@ -78,7 +78,7 @@ func (b *backlog) take() ([]*operation, int64) {
 		o := b.waiting[0]
 		if !o.ended { // otherwise its caller has abandoned it
 			size += len(o.encoded)
-			if len(taken) > 0 && (size > batchBytesMax || o.linearizable != taken[0].linearizable) {
+			if len(taken) > 0 && (size > batchBytesMax || o.consistency != taken[0].consistency) {
 				break
 			}
 			o.sent = true

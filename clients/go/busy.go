@@ -7,23 +7,40 @@ import (
 	"time"
 )
 
-// A wait with a deadline asks the server to give up early, by a fifth of the remaining time but at
-// most by this margin. So the answer that others hold the lock arrives before the deadline.
-const busyMarginMax = 250 * time.Millisecond
+// A server ends a wait at its deadline, and answers that others hold the lock. That answer may take
+// a fifth of the wait, but at most this long.
+const busyGraceMax = 250 * time.Millisecond
 
-// waitMs returns the wait_timeout_ms of a call. `told` says whether the caller knows already that
-// others hold the lock.
-func (c claim) waitMs(ctx context.Context, told bool) *int64 {
+// withGrace returns the context for the calls of a wait. It is cancelled with the caller's, and
+// outlasts the caller's deadline by the time for the server's answer.
+func (c claim) withGrace(caller context.Context) (context.Context, context.CancelFunc) {
+	deadline, bounded := caller.Deadline()
+	if !bounded || c.tries || caller.Err() != nil {
+		return caller, func() {}
+	}
+	deadline = deadline.Add(min(time.Until(deadline)/5, busyGraceMax))
+	ctx, cancel := context.WithDeadline(context.WithoutCancel(caller), deadline)
+	stop := context.AfterFunc(caller, func() {
+		if caller.Err() == context.Canceled {
+			cancel()
+		}
+	})
+	return ctx, func() {
+		stop()
+		cancel()
+	}
+}
+
+// waitMs returns the wait_timeout_ms of an attempt, which is the time that the caller has left.
+func (c claim) waitMs(caller context.Context) *int64 {
 	if c.tries {
 		return new(int64)
 	}
-	deadline, bounded := ctx.Deadline()
-	if !bounded || told {
+	deadline, bounded := caller.Deadline()
+	if !bounded {
 		return nil
 	}
-	left := max(0, time.Until(deadline))
-	milliseconds := (left - min(left/5, busyMarginMax)).Milliseconds()
-	return &milliseconds
+	return new(max(0, time.Until(deadline).Milliseconds()+1)) // rounded up
 }
 
 // noticeBusy turns a server's answer that others hold the lock into LockBusy. Every other Timeout

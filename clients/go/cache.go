@@ -13,7 +13,8 @@ import (
 // so it never shows half of a transaction. When a call of the session returns, the copy has the
 // changes that precede its response. The cache reads the subtree again and reports the differences
 // after Compacted, after a lost session, and after a time in which it was denied access or its
-// server had no room for its watch. Nodes that the session may not read are left out.
+// server had no room for its watch. Nodes that the session may not read are left out: a node that
+// an ACL hides is reported as deleted. If that is the top node, the cache is denied access.
 type TreeCache struct {
 	lineage *lineage
 	root    string
@@ -36,8 +37,11 @@ func (s *Session) Cache(ctx context.Context, path string) (*TreeCache, error) {
 	ctx, cancel := s.bound(ctx)
 	defer cancel()
 	watch, err := c.load(ctx)
-	for !refused(err) && backOff(ctx, err) {
+	for !exhausted(err) && backOff(ctx, err) {
 		watch, err = c.load(ctx)
+	}
+	if err != nil && ctx.Err() != nil && !errors.Is(err, Timeout) {
+		return nil, notAnswered(ctx, err)
 	}
 	if err != nil {
 		return nil, err
@@ -143,6 +147,10 @@ func (c *TreeCache) follow(watch *Watch) error {
 			continue
 		}
 		watch.Close()
+		if errors.Is(err, PermissionDenied) {
+			// If the hidden node is below the top, a new watch works without it.
+			watch, err = c.load(c.ctx)
+		}
 		for c.denial.note(err); c.lineage.outwait(c.ctx, err); c.denial.note(err) {
 			watch, err = c.load(c.ctx)
 		}
@@ -165,7 +173,8 @@ func (c *TreeCache) load(ctx context.Context) (*Watch, error) {
 	if err != nil {
 		return nil, err
 	}
-	watch, err := c.read(ctx, session)
+	watch, err := session.watch(ctx, &pandov1.WatchRequest{
+		Targets: []*pandov1.WatchTarget{WatchSubtree(c.root)}, SendInitial: true})
 	if err != nil {
 		return nil, err
 	}
@@ -180,21 +189,6 @@ func (c *TreeCache) load(ctx context.Context) (*Watch, error) {
 		c.tell(differences(c.tree.nodes, tree.nodes))
 	}
 	c.session, c.watch, c.tree, c.shared = session, watch, tree, false
-	return watch, nil
-}
-
-func (c *TreeCache) read(ctx context.Context, session *core) (*Watch, error) {
-	watch, err := session.watch(ctx, &pandov1.WatchRequest{
-		Targets: []*pandov1.WatchTarget{WatchSubtree(c.root)}, SendInitial: true})
-	if err != nil || len(watch.Initial) > 0 && watch.Initial[0].Path == c.root {
-		return watch, err
-	}
-	// A watch omits both a missing node and an unreadable one, so a read tells them apart.
-	_, err = session.Get(ctx, &pandov1.GetRequest{Path: c.root, WithoutData: true})
-	if err != nil && !errors.Is(err, NoNode) {
-		watch.Close()
-		return nil, err
-	}
 	return watch, nil
 }
 

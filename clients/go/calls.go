@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io"
-	"iter"
 	"sync"
 
 	"google.golang.org/grpc"
@@ -15,8 +14,10 @@ import (
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
+const defaultConsistency = pandov1.Consistency_CONSISTENCY_UNSPECIFIED
+
 // Linearizable returns the header for a read that sees every write committed before it. A session
-// ignores all other fields of its callers' headers.
+// uses only the consistency of its callers' headers.
 func Linearizable() *pandov1.RequestHeader {
 	return &pandov1.RequestHeader{Consistency: pandov1.Consistency_CONSISTENCY_LINEARIZABLE}
 }
@@ -36,8 +37,8 @@ func (s *Session) Create(ctx context.Context, request *pandov1.CreateRequest) (
 // Get returns a node's data and Stat. They are never older than what the session has already seen.
 func (s *Session) Get(ctx context.Context, request *pandov1.GetRequest) (
 	*pandov1.GetResponse, error) {
-	request, linearizable := bare(request)
-	result, err := s.read(ctx, linearizable, getField, request)
+	request, consistency := bare(request)
+	result, err := s.read(ctx, consistency, getField, request)
 	return result.GetGet(), err
 }
 
@@ -57,42 +58,11 @@ func (s *Session) Delete(ctx context.Context, request *pandov1.DeleteRequest) (
 	return result.GetDelete(), err
 }
 
-// List returns one page of a node's children.
-func (s *Session) List(ctx context.Context, request *pandov1.ListRequest) (
-	*pandov1.ListResponse, error) {
-	request, linearizable := bare(request)
-	result, err := s.read(ctx, linearizable, listField, request)
-	return result.GetList(), err
-}
-
-// Children returns all children of a node, ordered by name. It reads one page at a time.
-func (s *Session) Children(ctx context.Context, request *pandov1.ListRequest) iter.Seq2[
-	*pandov1.ListEntry, error] {
-	return func(yield func(*pandov1.ListEntry, error) bool) {
-		request := proto.CloneOf(request)
-		for {
-			page, err := s.List(ctx, request)
-			if err != nil {
-				yield(nil, err)
-				return
-			}
-			for _, entry := range page.Entries {
-				if !yield(entry, nil) {
-					return
-				}
-			}
-			if request.PageToken = page.NextPageToken; len(request.PageToken) == 0 {
-				return
-			}
-		}
-	}
-}
-
 // GetAcl returns a node's ACL.
 func (s *Session) GetAcl(ctx context.Context, request *pandov1.GetAclRequest) (
 	*pandov1.GetAclResponse, error) {
-	request, linearizable := bare(request)
-	result, err := s.read(ctx, linearizable, getAclField, request)
+	request, consistency := bare(request)
+	result, err := s.read(ctx, consistency, getAclField, request)
 	return result.GetGetAcl(), err
 }
 
@@ -105,7 +75,8 @@ func (s *Session) SetAcl(ctx context.Context, request *pandov1.SetAclRequest) (
 }
 
 // Transact runs ThenOperations if all compares are true, and else ElseOperations. If an operation
-// fails, none of them takes effect.
+// fails, none of them takes effect. ResponseLost means that the transaction was applied, but that
+// its connection broke and the data that it read was too large for the servers to keep.
 func (s *Session) Transact(ctx context.Context, request *pandov1.TransactRequest) (
 	*pandov1.TransactResponse, error) {
 	request, _ = bare(request)
@@ -115,7 +86,7 @@ func (s *Session) Transact(ctx context.Context, request *pandov1.TransactRequest
 
 // Sync makes later reads of the session see every write committed before it.
 func (s *Session) Sync(ctx context.Context) error {
-	_, err := s.read(ctx, false, syncField, &pandov1.SyncRequest{})
+	_, err := s.read(ctx, defaultConsistency, syncField, &pandov1.SyncRequest{})
 	return err
 }
 
@@ -126,9 +97,12 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 		return nil, 0, err
 	}
 	request = proto.CloneOf(request)
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	var last *pandov1.ResponseHeader
 	session := s.current()
-	err = session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
-		header *pandov1.RequestHeader) error {
+	err = session.retryPrompt(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+		header *pandov1.RequestHeader, heard func()) error {
 		header.Consistency = request.GetHeader().GetConsistency()
 		request.Header = header
 		entries = nil
@@ -144,13 +118,17 @@ func (s *Session) Walk(ctx context.Context, request *pandov1.WalkRequest) (
 			if err != nil {
 				return err
 			}
-			if err := session.received(ctx, part.Header); err != nil {
-				return err
-			}
-			entries, revision = append(entries, part.Entries...), part.Revision
+			heard()
+			entries, revision, last = append(entries, part.Entries...), part.Revision, part.Header
 		}
 	})
-	return entries, revision, err
+	if err != nil {
+		return nil, 0, err
+	}
+	if session.received(ctx, last) != nil {
+		return nil, 0, notAnswered(ctx, nil)
+	}
+	return entries, revision, nil
 }
 
 // Call runs `body` on the session's server, with a context that carries the session's credentials
@@ -178,9 +156,14 @@ func (s *Session) Call(ctx context.Context, body func(ctx context.Context,
 		waits = err == nil
 		return err
 	})
-	return session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
+	return session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
-		return body(ctx, callConnection{on, session, admit}, header)
+		if err := body(ctx, callConnection{on, session, admit}, header); err != nil {
+			return foreignCallFailure(err)
+		}
+		return nil
 	})
 }
 
@@ -220,13 +203,6 @@ func (s *Session) bound(ctx context.Context) (context.Context, context.CancelFun
 		return ctx, func() {}
 	}
 	return context.WithTimeout(ctx, s.lineage.options.OperationTimeout)
-}
-
-func (s *core) repeat(ctx context.Context, body func(ctx context.Context,
-	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
-	ctx, cancel := s.bound(ctx)
-	defer cancel()
-	return s.retry(ctx, body)
 }
 
 // retry runs `body` until a server has answered it, or the context or the session has ended.
@@ -273,16 +249,16 @@ func (s *core) retry(ctx context.Context, body func(ctx context.Context,
 
 func (s *Session) write(ctx context.Context, field protowire.Number, request proto.Message) (
 	*pandov1.PipelineResult, error) {
-	return s.ask(ctx, field, request, true, false)
+	return s.ask(ctx, field, request, true, defaultConsistency)
 }
 
-func (s *Session) read(ctx context.Context, linearizable bool, field protowire.Number,
-	request proto.Message) (*pandov1.PipelineResult, error) {
-	return s.ask(ctx, field, request, false, linearizable)
+func (s *Session) read(ctx context.Context, consistency pandov1.Consistency,
+	field protowire.Number, request proto.Message) (*pandov1.PipelineResult, error) {
+	return s.ask(ctx, field, request, false, consistency)
 }
 
 func (s *Session) ask(ctx context.Context, field protowire.Number, request proto.Message,
-	isWrite, linearizable bool) (*pandov1.PipelineResult, error) {
+	isWrite bool, consistency pandov1.Consistency) (*pandov1.PipelineResult, error) {
 	if ctx.Err() != nil {
 		return nil, notAnswered(ctx, nil)
 	}
@@ -291,7 +267,7 @@ func (s *Session) ask(ctx context.Context, field protowire.Number, request proto
 	if err != nil {
 		return nil, err
 	}
-	o.isWrite, o.linearizable = isWrite, linearizable
+	o.isWrite, o.consistency = isWrite, consistency
 	// A context with a deadline would take a third of a call's processor time.
 	_, bounded := ctx.Deadline()
 	if !bounded {
@@ -331,15 +307,14 @@ type request interface {
 	GetHeader() *pandov1.RequestHeader
 }
 
-// bare returns the request without its header, which is not allowed in a Pipeline, and whether the
-// header asked for LINEARIZABLE. It does not change the original.
-func bare[R request](original R) (R, bool) {
+// bare returns the request without its header, which is not allowed in a Pipeline, and the
+// consistency that the header asked for. It does not change the original.
+func bare[R request](original R) (R, pandov1.Consistency) {
 	if original.GetHeader() == nil {
-		return original, false
+		return original, defaultConsistency
 	}
 	copied := proto.CloneOf(original)
 	reflected := copied.ProtoReflect()
 	reflected.Clear(reflected.Descriptor().Fields().ByName("header"))
-	return copied, original.GetHeader().GetConsistency() ==
-		pandov1.Consistency_CONSISTENCY_LINEARIZABLE
+	return copied, original.GetHeader().GetConsistency()
 }

@@ -52,6 +52,8 @@ type core struct {
 	asking    atomic.Bool   // an attempt waits for its credentials
 	denials   chan struct{} // signalled when a server has denied a request
 
+	pipelineSilence silenceLimit // outlives the links, because reaching it ends a link
+
 	// Only run changes these, with the mutex held, and only until the session is open.
 	id      int64
 	token   string
@@ -180,8 +182,7 @@ func (s *core) attach(ctx context.Context, moving *move) (_ *link, err error) {
 		link.cancel(noServer("took the connection, and did not answer within %v", limit))
 	})
 	defer silent.Stop()
-	err = s.checkRoot(link.ctx, link)
-	if err == nil && s.id == 0 {
+	if s.id == 0 {
 		err = s.open(link.ctx, link)
 	}
 	sent := time.Now()
@@ -222,7 +223,7 @@ func (s *core) open(ctx context.Context, on *link) error {
 // round without a usable endpoint. It returns an error if the session has ended.
 func (s *core) leave(ctx context.Context, failed *Error, served bool) error {
 	reopening := s.successor && s.lastEvent() == ""
-	final := failed.isFinal() || s.id == 0 && s.endpoints.allTooOld()
+	final := failed.isFinal()
 	// A denial does not end an open session, because its identities may be renewed before its lease
 	// runs out.
 	renewable := denied(failed) && s.options.GetIdentities != nil && s.lastEvent() != ""

@@ -31,7 +31,7 @@ func (s *Session) TryCampaign(ctx context.Context, path string, data []byte) (*L
 
 func (s *Session) campaign(ctx context.Context, path string, data []byte, tries bool) (
 	*Leadership, error) {
-	request := &pandov1.CampaignRequest{Name: path, Data: data}
+	request := &pandov1.CampaignRequest{Name: path, Data: data, KeepPlace: true}
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
@@ -112,7 +112,7 @@ func (l *Leadership) lead(ctx context.Context, body func(*Leadership, error) boo
 
 // Proclaim replaces the data that others see. It fails with NoNode if the leadership has ended.
 func (l *Leadership) Proclaim(ctx context.Context, data []byte) error {
-	response, err := l.claim.session.Txn().If(l.Guard()).Then(OpSet(l.claim.place, data)).Commit(ctx)
+	response, err := l.claim.session.Txn().If(l.Guard()).Then(OpSet(l.claim.place, data)).send(ctx)
 	if err == nil && !response.ComparedTrue {
 		return l.deleted()
 	}
@@ -128,18 +128,21 @@ func (s *Session) Leader(ctx context.Context, path string) (*pandov1.ElectionLea
 	if _, err := encode(request); err != nil {
 		return nil, err
 	}
+	ctx, cancel := s.bound(ctx)
+	defer cancel()
 	var response *pandov1.LeaderResponse
 	session := s.current()
-	err := session.repeat(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
-		header *pandov1.RequestHeader) (err error) {
+	err := session.retryPrompt(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+		header *pandov1.RequestHeader, _ func()) (err error) {
 		request.Header = header
-		if response, err = pandov1.NewElectionServiceClient(on).Leader(ctx, request); err != nil {
-			return err
-		}
-		return session.received(ctx, response.Header)
+		response, err = pandov1.NewElectionServiceClient(on).Leader(ctx, request)
+		return err
 	})
 	if err != nil {
 		return nil, err
+	}
+	if session.received(ctx, response.Header) != nil {
+		return nil, notAnswered(ctx, nil)
 	}
 	return response.Leader, nil
 }
@@ -186,7 +189,7 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 		if o.last != nil {
 			o.denial.note(err)
 		}
-		if (o.last != nil || !refused(err) && !denied(err)) && origin.lineage.outwait(ctx, err) {
+		if (o.last != nil || !exhausted(err) && !denied(err)) && origin.lineage.outwait(ctx, err) {
 			continue
 		}
 		if err != nil && ctx.Err() != nil {
@@ -200,9 +203,10 @@ func (o *observer) run(ctx context.Context, origin *Session) error {
 }
 
 // follow reads from one server after another, until the session ends or a server has no room.
+// Each stream's header names the newest revision that the session has seen, so none goes back.
 func (o *observer) follow(ctx context.Context, session *core) error {
 	var refusal error
-	err := session.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
+	err := session.retryQuiet(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
 		header *pandov1.RequestHeader) error {
 		o.request.Header = header
 		err := o.read(ctx, session, on)
@@ -215,8 +219,6 @@ func (o *observer) follow(ctx context.Context, session *core) error {
 }
 
 func (o *observer) read(ctx context.Context, session *core, on grpc.ClientConnInterface) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
 	stream, err := pandov1.NewElectionServiceClient(on).Observe(ctx, o.request)
 	if err != nil {
 		return err

@@ -54,13 +54,12 @@ type endpoints struct {
 	attempt   time.Duration     // the present timeout of an attempt
 	timedOut  bool              // an attempt of this round has timed out
 	failures  map[string]*Error // by key
-	tooOld    map[string]bool   // the keys of the endpoints that know no roots
 }
 
 func newEndpoints(options *Options, names []string) *endpoints {
 	return &endpoints{options: options, names: names, seed: maphash.MakeSeed(), pause: pauseMin,
 		attempt:   options.AttemptTimeout,
-		addresses: map[string][]string{}, failures: map[string]*Error{}, tooOld: map[string]bool{}}
+		addresses: map[string][]string{}, failures: map[string]*Error{}}
 }
 
 // forSuccessor returns endpoints with the same ranking and known addresses, and no failures.
@@ -213,18 +212,6 @@ func (e *endpoints) wasGood() {
 	defer e.mutex.Unlock()
 	e.tried, e.pause = 0, pauseMin
 	clear(e.failures)
-}
-
-func (e *endpoints) markTooOld() {
-	e.mutex.Lock()
-	defer e.mutex.Unlock()
-	e.tooOld[e.current.key()] = true
-}
-
-func (e *endpoints) allTooOld() bool {
-	e.mutex.Lock()
-	defer e.mutex.Unlock()
-	return !slices.ContainsFunc(e.all, func(one endpoint) bool { return !e.tooOld[one.key()] })
 }
 
 // restoredClusterID returns the id of an ensemble that was restored from the session's, or 0.

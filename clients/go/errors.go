@@ -42,11 +42,12 @@ const (
 	Overloaded       Reason = "OVERLOADED"
 	Timeout          Reason = "TIMEOUT" // a write may have been applied: see MaybeApplied
 	WrongCluster     Reason = "WRONG_CLUSTER"
+	ResponseLost     Reason = "RESPONSE_LOST"  // the transaction was applied, and what it read is gone
 	NoServer         Reason = "NO_SERVER"      // no server answers
 	Closed           Reason = "CLOSED"         // by Session.Close, or the context of Connect
 	Canceled         Reason = "CANCELED"       // by the call's context; see Error.Is
-	Unimplemented    Reason = "UNIMPLEMENTED"  // the server is older than the client
-	CompareFailed    Reason = "COMPARE_FAILED" // see Txn.CommitOrFail
+	Unimplemented    Reason = "UNIMPLEMENTED"  // only from Session.Call: nobody serves that rpc
+	CompareFailed    Reason = "COMPARE_FAILED" // see Txn.Commit and Txn.CommitOrFail
 	LockBusy         Reason = "LOCK_BUSY"      // others hold it; only for errors.Is, see Error.Is
 )
 
@@ -120,19 +121,14 @@ func noServer(format string, arguments ...any) *Error {
 
 func closed() *Error { return failure(Closed, codes.Canceled, "the session was closed") }
 
-func serverTooOld(feature string) *Error {
-	return failure(Unimplemented, codes.Unimplemented,
-		"the server is too old for this client's %s: upgrade the servers first", feature)
-}
-
 // operationFailure converts the error of one operation of a Pipeline, or of one watch.
 func operationFailure(e *pandov1.OperationError) *Error {
 	reason := strings.TrimPrefix(e.GetReason().String(), "REASON_")
 	return &Error{Reason(reason), codes.Code(e.GetCode()), e.GetMessage(), e.GetMetadata()}
 }
 
-// callFailure converts the error of an rpc. Without an ErrorInfo it is usually the connection's,
-// and becomes NoServer.
+// callFailure converts the error of an rpc. A status without Pando's ErrorInfo is that of a proxy
+// or of the connection, whatever its code, and becomes NoServer.
 func callFailure(err error) *Error {
 	var own *Error
 	if errors.As(err, &own) {
@@ -144,13 +140,30 @@ func callFailure(err error) *Error {
 			return &Error{Reason(info.Reason), s.Code(), s.Message(), info.Metadata}
 		}
 	}
-	switch s.Code() {
-	case codes.Unimplemented:
-		return failure(Unimplemented, s.Code(), "%s", s.Message())
-	case codes.InvalidArgument:
-		return failure(InvalidArgument, s.Code(), "%s", s.Message())
-	}
 	return noServer("%s", s.Message())
+}
+
+// foreignCallFailure is callFailure for an rpc that the program has chosen. A server may not know
+// that rpc, or not understand its request.
+func foreignCallFailure(err error) *Error {
+	failed, code := callFailure(err), status.Code(err)
+	switch {
+	case failed.Reason == NoServer && code == codes.Unimplemented:
+		return failure(Unimplemented, code, "%s", failed.Message)
+	case failed.Reason == NoServer && code == codes.InvalidArgument:
+		return failure(InvalidArgument, code, "%s", failed.Message)
+	}
+	return failed
+}
+
+// without returns a copy of the error that lacks these keys of its metadata.
+func (e *Error) without(keys ...string) *Error {
+	copied := *e
+	copied.Metadata = maps.Clone(e.Metadata)
+	for _, key := range keys {
+		delete(copied.Metadata, key)
+	}
+	return &copied
 }
 
 // of returns the error for an unanswered operation. It has maybe_applied if a write had been sent.
@@ -169,7 +182,7 @@ func (e *Error) of(o *operation) *Error {
 // isFinal reports whether every other server would return the same error.
 func (e *Error) isFinal() bool {
 	switch e.Reason {
-	case NoServer, WrongCluster, SessionMoved, Unimplemented:
+	case NoServer, WrongCluster, SessionMoved:
 		return false
 	}
 	return !e.Retriable()

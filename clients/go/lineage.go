@@ -105,6 +105,10 @@ func refused(err error) bool {
 	return errors.As(err, &failed) && (failed.Reason == QuotaExceeded || failed.Retriable())
 }
 
+// exhausted reports whether a quota or a disk is full. That may last, so the call that opens an
+// object returns it. It retries after all other temporary errors.
+func exhausted(err error) bool { return errors.Is(err, QuotaExceeded) || errors.Is(err, NoSpace) }
+
 // backOff pauses before a step is repeated. It returns false if the error will not pass, or the
 // context has ended.
 func backOff(ctx context.Context, err error) bool {

@@ -22,11 +22,6 @@ const (
 	// before it is abandoned.
 	noLeaderPause = 200 * time.Millisecond
 	noLeaderMax   = time.Second
-	// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
-	// enough, because a proxy may send them to a different server. The limit is at least half of
-	// the session's timeout, and doubles whenever it is reached, so that a large message still gets
-	// through a slow network.
-	watchSilenceMax = 30 * time.Second
 )
 
 var errWatchesSilent = errors.New("the stream of the watches is silent")
@@ -44,6 +39,7 @@ type link struct {
 	cancel   context.CancelCauseFunc
 	pipeline grpc.BidiStreamingClient[pandov1.PipelineRequest, pandov1.PipelineResponse]
 	attached *pandov1.ResponseHeader
+	alarm    *pipelineAlarm
 }
 
 // attach opens the Pipeline, which moves the session to this server: from then on, nothing that the
@@ -85,6 +81,7 @@ func (l *link) why(err error) error {
 // serve runs the streams until the first of them fails, and returns its error.
 func (l *link) serve() error {
 	defer l.close()
+	l.alarm = newPipelineAlarm(l)
 	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
 	if !l.session.options.OrderedEndpoints {
 		parts = append(parts, l.rebalance)
@@ -122,10 +119,9 @@ func (l *link) send() error {
 		}
 		request := &pandov1.PipelineRequest{Header: l.session.header()}
 		request.Header.FirstOutstandingRequestId = firstOutstanding
-		if operations[0].linearizable {
-			request.Header.Consistency = pandov1.Consistency_CONSISTENCY_LINEARIZABLE
-		}
+		request.Header.Consistency = operations[0].consistency
 		request.ProtoReflect().SetUnknown(pack(operations))
+		l.alarm.expect(len(operations))
 		if err := l.pipeline.Send(request); err != nil {
 			<-l.ctx.Done() // receive gets the error
 			return l.ctx.Err()
@@ -139,7 +135,9 @@ func (l *link) receive() error {
 	}
 	l.session.upToDate.Store(true)
 	for {
+		l.alarm.listen()
 		response, err := l.pipeline.Recv()
+		l.alarm.heard(len(response.GetResults()))
 		if err != nil {
 			return wentAway(err)
 		}
@@ -214,26 +212,22 @@ func (l *link) beat() error {
 func (l *link) watch() error {
 	watches := l.session.watches
 	defer watches.disconnected()
-	silenceMax := max(watchSilenceMax, l.session.timeout/2)
+	var limit silenceLimit
 	for {
 		first, err := watches.next(l.ctx)
 		if err != nil {
 			return err
 		}
 		first.Header = l.session.header()
-		switch err := l.watchMany(first, silenceMax); {
-		case errors.Is(err, errWatchesSilent):
-			silenceMax *= 2
-			watches.disconnected()
-		case callFailure(err).Reason == Unimplemented:
-			watches.refused(serverTooOld("watches"))
-		default:
+		if err := l.watchMany(first, &limit); !errors.Is(err, errWatchesSilent) {
 			return err
 		}
+		limit.double()
+		watches.disconnected()
 	}
 }
 
-func (l *link) watchMany(request *pandov1.WatchManyRequest, silenceMax time.Duration) error {
+func (l *link) watchMany(request *pandov1.WatchManyRequest, limit *silenceLimit) error {
 	var sender sync.WaitGroup
 	defer sender.Wait()
 	ctx, cancel := context.WithCancelCause(l.ctx)
@@ -248,9 +242,10 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest, silenceMax time.Dura
 			request, _ = l.session.watches.next(ctx)
 		}
 	})
-	silence := time.AfterFunc(silenceMax, func() { cancel(errWatchesSilent) })
+	least := max(watchSilenceMax, l.session.timeout/2)
+	silence := time.AfterFunc(limit.of(least), func() { cancel(errWatchesSilent) })
 	defer silence.Stop()
-	for {
+	for opened := false; ; opened = true {
 		response, err := stream.Recv()
 		if errors.Is(context.Cause(ctx), errWatchesSilent) {
 			return errWatchesSilent
@@ -258,7 +253,10 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest, silenceMax time.Dura
 		if err != nil {
 			return wentAway(err)
 		}
-		silence.Reset(silenceMax)
+		if opened { // The opening response is small, so it does not show that large ones get through.
+			limit.reset()
+		}
+		silence.Reset(limit.of(least))
 		l.session.heard(response.Header)
 		l.session.watches.take(response)
 		for _, ended := range response.Ended {

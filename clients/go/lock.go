@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"math"
-	"regexp"
-	"slices"
 	"sync"
 	"time"
 
@@ -15,9 +13,6 @@ import (
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
-
-// Matches the place that a server of version 0.1.0 gives. Such a server ignores claims and modes.
-var placeWithoutClaim = regexp.MustCompile(`/session-[0-9a-f]{16}$`)
 
 // LockOptions say who else may hold a lock at the same time. The default is nobody.
 type LockOptions struct {
@@ -41,18 +36,18 @@ type Lock struct {
 	work   context.Context // what Context returns; it ends no later than ctx
 	lost   chan struct{}
 
-	once  sync.Once     // ends the lock
-	left  chan struct{} // closed when the servers have answered the release
-	leave error         // their answer
+	once sync.Once     // ends the lock
+	left chan struct{} // closed when its place is gone, or its session has ended
 }
 
 // Lock waits for the lock at `path` until the context ends; the OperationTimeout does not apply.
-// Locks are granted in order of arrival. Two goroutines of one session exclude each other like any
-// others, so a lock is not reentrant. A call that fails never holds the lock.
+// Locks are granted in order of arrival, and a waiter keeps its position while its session lives.
+// Two goroutines of one session exclude each other like any others, so a lock is not reentrant. A
+// call that fails never holds the lock.
 //
 // The context limits only the wait. The call fails with Timeout or Canceled when it ends, and with
-// Overloaded if 500 calls of the session wait already. The Timeout is also LockBusy if a server has
-// said, just before the deadline, that others hold the lock.
+// Overloaded if 500 calls of the session wait already. The Timeout is also LockBusy if a server says
+// at the deadline that others hold the lock. The call waits up to 250 ms for that answer.
 func (s *Session) Lock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
 	return s.lock(ctx, path, options, false)
 }
@@ -69,7 +64,7 @@ func (s *Session) TryLock(ctx context.Context, path string, options LockOptions)
 
 func (s *Session) lock(ctx context.Context, path string, options LockOptions, tries bool) (
 	*Lock, error) {
-	request := &pandov1.LockRequest{Name: path, Data: options.Data}
+	request := &pandov1.LockRequest{Name: path, Data: options.Data, KeepPlace: true}
 	switch {
 	case options.Shared && options.Permits != 0:
 		return nil, failure(InvalidArgument, codes.InvalidArgument,
@@ -100,7 +95,8 @@ func (l *Lock) FencingToken() int64 { return l.token }
 // OwnershipPath returns the path of the ephemeral node that stands for the holder.
 func (l *Lock) OwnershipPath() string { return l.claim.place }
 
-// Guard returns a condition for transactions that is true while the lock is held.
+// Guard returns a condition for transactions that is true while the lock is held. Once it is
+// false, Txn.Commit fails with CompareFailed, unless the transaction has an Else.
 func (l *Lock) Guard() *pandov1.Compare { return IfCreateRevision(l.claim.place, l.token) }
 
 // Held reports whether the lock is neither released nor known to be lost.
@@ -114,7 +110,8 @@ func (l *Lock) Lost() <-chan struct{} { return l.lost }
 func (l *Lock) Context() context.Context { return l.work }
 
 // Release gives the lock up. It may be called again, and does nothing after a loss. If it fails
-// with Timeout or Canceled, the release continues in the background.
+// with Timeout or Canceled, the release continues in the background until it is done or the
+// session has ended.
 func (l *Lock) Release(ctx context.Context) error {
 	l.end(nil)
 	ctx, cancel := l.claim.session.bound(ctx)
@@ -126,7 +123,7 @@ func (l *Lock) Release(ctx context.Context) error {
 	}
 	select {
 	case <-l.left:
-		return l.leave
+		return nil
 	case <-ctx.Done():
 		return notAnswered(ctx, nil)
 	}
@@ -142,18 +139,13 @@ func (l *Lock) end(loss error) {
 		}
 		go func() {
 			defer close(l.left)
-			// The session's heartbeats would keep the place alive, so the release is repeated until
-			// the identities are accepted.
-			for l.leave = l.claim.leave(); errors.Is(l.leave, Unauthenticated); {
-				time.Sleep(deniedPause)
-				l.leave = l.claim.leave()
-			}
+			l.claim.leave()
 		}()
 	})
 }
 
-// watch starts a watch on the lock's node, or fails if that is gone or may not be read. It returns
-// no watch if the server has no room for one.
+// watch starts a watch on the lock's node, or fails if that is gone. It returns no watch if
+// the server has no room for one.
 func (l *Lock) watch(ctx context.Context) (*Watch, error) {
 	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
 		Targets: []*pandov1.WatchTarget{
@@ -162,8 +154,10 @@ func (l *Lock) watch(ctx context.Context) (*Watch, error) {
 		if len(watch.Initial) > 0 && watch.Initial[0].GetStat().GetCreateRevision() == l.token {
 			return watch, nil
 		}
-		watch.Close() // A watch also omits a node that the session may not read.
-	} else if !refused(err) {
+		watch.Close()
+		return nil, l.deleted()
+	}
+	if !refused(err) && !errors.Is(err, Compacted) {
 		return nil, err
 	}
 	node, err := l.claim.session.Get(ctx, &pandov1.GetRequest{Path: l.claim.place, WithoutData: true})
@@ -216,88 +210,7 @@ func (l *Lock) deleted() error {
 	return err
 }
 
-// claim is one place in the queue of a lock or an election.
-type claim struct {
-	session  *core
-	name     string
-	election bool
-	tries    bool // it does not wait for another holder
-	id       int64
-	place    string // empty until it is granted
-}
-
-// grant is the response to Lock or Campaign.
-type grant interface {
-	GetHeader() *pandov1.ResponseHeader
-	GetOwnershipPath() string
-	GetFencingToken() int64
-}
-
-// enter makes the call that waits in a queue.
-type enter func(ctx context.Context, on grpc.ClientConnInterface, header *pandov1.RequestHeader,
-	claimID int64, waitMs *int64) (grant, error)
-
-// acquire waits until a claim is granted. If that fails in any way, the claim leaves the queue.
-func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) {
-	if err := s.admit(); err != nil {
-		return nil, err
-	}
-	defer func() { <-s.lineage.waiting }()
-	s.queued.Add(1)
-	defer s.queued.Add(-1)
-	ended := make(chan struct{})
-	defer close(ended)
-	go s.ownHolds.follow(c.name, &s.lineage.log, ended)
-	c.session = s
-	var busy error // set once a server has said that others hold the lock
-	for {
-		c.id, c.place = s.claims.Add(1), ""
-		identities := s.lastIdentities()
-		var granted grant
-		err := s.retry(ctx, func(ctx context.Context, on grpc.ClientConnInterface,
-			header *pandov1.RequestHeader) (err error) {
-			granted, err = call(ctx, on, header, c.id, c.waitMs(ctx, busy != nil))
-			return c.noticeBusy(err)
-		})
-		var lock *Lock
-		if err == nil {
-			s.heard(granted.GetHeader())
-			c.place = granted.GetOwnershipPath()
-			lock, err = hold(ctx, c, granted.GetFencingToken())
-		}
-		if err == nil {
-			return lock, nil
-		}
-		s.noticeExpiry(err)
-		go c.leave()
-		if errors.Is(err, LockBusy) {
-			busy = err
-		}
-		switch {
-		case errors.Is(err, NoNode):
-			// Its place was deleted while it waited, or as soon as it was granted.
-		case errors.Is(ctx.Err(), context.Canceled):
-			return nil, failure(Canceled, codes.Canceled, "the wait for %s was cancelled", c.name)
-		case denied(err) && !slices.Equal(identities, s.lastIdentities()):
-			// The ACL of the claim's place names the old identities, so the claim takes a new
-			// place.
-		case busy != nil && (c.tries || ctx.Err() != nil):
-			return nil, busy
-		case err == busy:
-			// The lock may still become free before the deadline.
-		case ctx.Err() != nil:
-			return nil, failure(Timeout, codes.DeadlineExceeded, "%s was not granted in time: %s",
-				c.name, s.explain(err))
-		default:
-			return nil, err
-		}
-	}
-}
-
 func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
-	if placeWithoutClaim.MatchString(c.place) {
-		return nil, serverTooOld("locks and elections")
-	}
 	lock := &Lock{claim: c, token: token, lost: make(chan struct{}), left: make(chan struct{})}
 	watch, err := lock.watch(ctx)
 	if err != nil {
@@ -308,32 +221,4 @@ func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
 	c.session.ownHolds.change(c.name, 1)
 	go func() { lock.end(lock.awaitLoss(watch)) }()
 	return lock, nil
-}
-
-// leave gives up the place. It returns when a server has answered or the session has ended.
-func (c claim) leave() error {
-	if c.place != "" {
-		c.name, c.id = "", 0
-	}
-	err := c.session.retry(context.Background(), func(ctx context.Context,
-		on grpc.ClientConnInterface, header *pandov1.RequestHeader) (err error) {
-		var response interface {
-			GetHeader() *pandov1.ResponseHeader
-		}
-		if c.election {
-			response, err = pandov1.NewElectionServiceClient(on).Resign(ctx, &pandov1.ResignRequest{
-				Header: header, OwnershipPath: c.place, Name: c.name, ClaimId: c.id})
-		} else {
-			response, err = pandov1.NewLockServiceClient(on).Unlock(ctx, &pandov1.UnlockRequest{
-				Header: header, OwnershipPath: c.place, Name: c.name, ClaimId: c.id})
-		}
-		if err != nil {
-			return err
-		}
-		return c.session.received(ctx, response.GetHeader())
-	})
-	if errors.Is(err, SessionExpired) || errors.Is(err, Closed) {
-		return nil // the place ends with the session
-	}
-	return err
 }

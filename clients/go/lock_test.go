@@ -44,7 +44,12 @@ func (w *world) granted(waiting <-chan attempt) *pando.Lock {
 }
 
 func guarded(t *testing.T, session *pando.Session, lock *pando.Lock) bool {
-	return must(session.Txn().If(lock.Guard()).Commit(t.Context()))(t).ComparedTrue
+	t.Helper()
+	_, err := session.Txn().If(lock.Guard()).Commit(t.Context())
+	if err != nil {
+		failed(t, err, pando.CompareFailed)
+	}
+	return err == nil
 }
 
 func TestLockExcludes(t *testing.T) {
@@ -265,25 +270,6 @@ func TestElection(t *testing.T) {
 	same(t, receive(t, leaders), "none")
 	observer.Close()
 	same(t, receive(t, leaders), "CLOSED")
-}
-
-func TestPlaceThatMayNotBeReadIsAnError(t *testing.T) {
-	w := newWorld(t)
-	holder := w.connect(pando.Options{})
-	held := must(holder.Lock(t.Context(), w.root, exclusive))(t)
-	waiter := w.connect(pando.Options{})
-	waiting := w.enqueue(t.Context(), waiter, exclusive)
-	for _, name := range w.names(holder) {
-		if place := w.root + "/" + name; place != held.OwnershipPath() {
-			must(holder.SetAcl(t.Context(), &pandov1.SetAclRequest{
-				Path: place, Acl: must(pando.ParseACL("world:anyone:w"))(t)}))(t)
-		}
-	}
-	check(t, held.Release(t.Context()))
-	if ended := receive(t, waiting); !errors.Is(ended.err, pando.PermissionDenied) {
-		t.Fatalf("the wait ended with %v", ended.err)
-	}
-	w.awaitPlaces(holder, 0)
 }
 
 func TestLockLeavesNoNode(t *testing.T) {

@@ -3,7 +3,6 @@ package pando
 import (
 	"context"
 	"errors"
-	"maps"
 	"time"
 
 	"google.golang.org/grpc/codes"
@@ -99,18 +98,6 @@ func (s *Session) Exists(ctx context.Context, path string) (bool, error) {
 	return err == nil, err
 }
 
-// ChildNames returns the names of a node's children, in order.
-func (s *Session) ChildNames(ctx context.Context, path string) ([]string, error) {
-	var names []string
-	for entry, err := range s.Children(ctx, &pandov1.ListRequest{Path: path}) {
-		if err != nil {
-			return nil, err
-		}
-		names = append(names, entry.Name)
-	}
-	return names, nil
-}
-
 // SetData replaces a node's data, whatever its version.
 func (s *Session) SetData(ctx context.Context, path string, data []byte) error {
 	_, err := s.Set(ctx, &pandov1.SetRequest{Path: path, Data: data})
@@ -137,11 +124,7 @@ func (s *Session) Put(ctx context.Context, path string, data []byte) (*pandov1.S
 	response, err := s.Txn().If(IfExists(path)).Then(OpSet(path, data)).Else(Op(create)).Commit(ctx)
 	if err != nil {
 		// The caller did not ask for a transaction, so the error must not name an operation of one.
-		failed := *callFailure(err)
-		failed.Metadata = maps.Clone(failed.Metadata)
-		delete(failed.Metadata, "branch")
-		delete(failed.Metadata, "failed_operation")
-		return nil, &failed
+		return nil, callFailure(err).without("branch", "failed_operation")
 	}
 	if response.ComparedTrue {
 		return response.Results[0].GetSet().GetStat(), nil

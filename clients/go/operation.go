@@ -37,13 +37,13 @@ func operationField(name protoreflect.Name) protowire.Number {
 
 // operation is a request that is sent on one Pipeline after another until it is answered.
 type operation struct {
-	backlog      *backlog
-	field        protowire.Number // of PipelineOperation
-	encoded      []byte           // the request in that field
-	isWrite      bool
-	linearizable bool
-	late         *time.Timer   // abandons it
-	done         chan struct{} // gets one item when it has ended
+	backlog     *backlog
+	field       protowire.Number // of PipelineOperation
+	encoded     []byte           // the request in that field
+	isWrite     bool
+	consistency pandov1.Consistency
+	late        *time.Timer   // abandons it
+	done        chan struct{} // gets one item when it has ended
 
 	// Guarded by the backlog's mutex until it has ended.
 	id     int64

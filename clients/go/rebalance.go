@@ -29,8 +29,8 @@ func (l *link) rebalance() error {
 		}
 		for _, better := range s.endpoints.preferred(l.ctx) {
 			current, err := s.options.credentials(l.ctx, s.timeout)
-			// No move is made while a call waits for a lock, because it could lose its place in the
-			// queue.
+			// No move is made while a call waits for a lock, because every such call would have to
+			// be repeated.
 			if err == nil && s.probe(l.ctx, better, current, s.options.AttemptTimeout) == nil &&
 				s.queued.Load() == 0 {
 				return move{better, current, "to the server that it prefers"}

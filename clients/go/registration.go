@@ -29,7 +29,6 @@ type Registration struct {
 	cancel  context.CancelFunc
 	first   chan error    // gets the outcome of the first attempt
 	done    chan struct{} // closed when the node is removed
-	removal error         // the outcome of that
 	denial  *denial
 
 	renewalsAtDenial int64 // lineage.renewals at the first denial in a row; used only by run
@@ -41,7 +40,7 @@ type Registration struct {
 	creator   *core          // the session that made that node; nil if a later create was not answered
 	createdAs []string       // the identities with which it made that node
 	unsure    map[int64]bool // sessions in which a create may have been applied
-	watch     *Watch         // nil while the server has no room for it
+	watch     *Watch         // nil while the server refuses it
 	withdrawn bool           // it has removed its node after a denial, and has made none since
 
 	mutex   sync.Mutex
@@ -150,14 +149,15 @@ func (r *Registration) SetData(ctx context.Context, data []byte) error {
 }
 
 // Close deletes the node, unless it is another client's. It may be called again. If it fails with
-// Timeout or Canceled, the deletion continues in the background.
+// Timeout or Canceled, the deletion continues in the background until it is done or the session
+// has ended.
 func (r *Registration) Close(ctx context.Context) error {
 	r.cancel()
 	ctx, cancel := r.lineage.first.bound(ctx)
 	defer cancel()
 	select {
 	case <-r.done:
-		return r.removal
+		return nil
 	case <-ctx.Done():
 		return notAnswered(ctx, nil)
 	}
@@ -190,7 +190,7 @@ func (r *Registration) run() {
 	for r.ctx.Err() == nil {
 		renewals := r.lineage.renewals.Load()
 		err := r.keep()
-		if errors.Is(err, io.EOF) || r.ctx.Err() != nil {
+		if err == nil || errors.Is(err, io.EOF) || r.ctx.Err() != nil {
 			continue
 		}
 		foreign := errors.Is(err, WrongCluster)
@@ -199,7 +199,7 @@ func (r *Registration) run() {
 		if foreign || denied(err) || r.owner() == nil {
 			r.report(nil, err)
 		}
-		if foreign || r.created == 0 && (refused(err) || !temporary(err)) {
+		if foreign || r.created == 0 && (exhausted(err) || !temporary(err)) {
 			if r.created != 0 {
 				r.lineage.log.ended("a registration", r.path, err)
 			}
@@ -217,11 +217,11 @@ func (r *Registration) run() {
 	r.answer(closed())
 	r.turn <- struct{}{}
 	defer func() { <-r.turn }()
-	for r.removal = r.remove(); backOff(r.lineage.ctx, r.removal); {
-		r.removal = r.remove()
-	}
-	if r.lineage.ctx.Err() != nil {
-		r.removal = nil // the node ends with the session
+	// Once the Session is closed, the node ends with it.
+	for err := r.remove(); err != nil && r.lineage.ctx.Err() == nil; err = r.remove() {
+		if !r.lineage.outwait(r.lineage.ctx, err) {
+			_ = sleep(r.lineage.ctx, refusedPause)
+		}
 	}
 }
 
@@ -241,7 +241,8 @@ func (r *Registration) withdraw(cause error, renewals int64) {
 	}
 }
 
-// keep restores the node whenever it is deleted, until the session or the watch fails.
+// keep restores the node whenever it is deleted, until the session or the watch fails. It returns
+// nil if it is to be called again at once.
 func (r *Registration) keep() error {
 	session, err := r.lineage.session()
 	if err != nil {
@@ -249,6 +250,9 @@ func (r *Registration) keep() error {
 	}
 	watch, err := session.watch(r.ctx, &pandov1.WatchRequest{
 		Targets: []*pandov1.WatchTarget{{Path: r.path, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
+	if errors.Is(err, PermissionDenied) {
+		return r.keepUnwatched(session, err)
+	}
 	if refused(err) && r.created != 0 {
 		if err := r.attempt(session, nil); err != nil && !errors.Is(err, NodeExists) {
 			return err
@@ -266,10 +270,31 @@ func (r *Registration) keep() error {
 		if err == nil || !r.waits {
 			r.answer(err)
 		}
-		if err := r.awaitDeletion(watch, err != nil); err != nil {
+		if err := r.awaitDeletion(watch); errors.Is(err, PermissionDenied) {
+			return nil // The next attempt tells whether another client has the path.
+		} else if err != nil {
 			return err
 		}
 	}
+}
+
+// keepUnwatched makes one attempt after the watch was denied. Either the session is shut out, or
+// the path has another session's node that it may not read. No event tells when that one is gone.
+func (r *Registration) keepUnwatched(session *core, denial error) error {
+	before := r.created
+	switch err := r.attempt(session, nil); {
+	case errors.Is(err, NodeExists):
+		if !r.waits {
+			r.answer(err)
+		}
+		return sleep(r.ctx, refusedPause)
+	case err != nil:
+		return err
+	case r.created == before: // A session may watch its own node, so it was shut out.
+		return denial
+	}
+	r.answer(nil)
+	return nil
 }
 
 // attempt restores the node, and reports the outcome.
@@ -287,21 +312,10 @@ func (r *Registration) attempt(session *core, watch *Watch) error {
 	return nil
 }
 
-// awaitDeletion returns when the node may be gone. If the path is `taken` by another client, it
-// also returns after a pause, because a watch omits the events of a node that the session may not
-// read.
-func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
-	ctx := r.ctx
-	if taken {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, refusedPause)
-		defer cancel()
-	}
+// awaitDeletion returns when the node is deleted or the watch ends.
+func (r *Registration) awaitDeletion(watch *Watch) error {
 	for {
-		event, err := watch.Next(ctx)
-		if err == context.DeadlineExceeded {
-			return nil
-		}
+		event, err := watch.Next(r.ctx)
 		if err != nil {
 			return err
 		}
@@ -334,7 +348,7 @@ func (r *Registration) restore(session *core) error {
 	if own == nil {
 		txn = session.Txn().Then(create)
 	}
-	response, err := txn.Commit(r.ctx)
+	response, err := txn.send(r.ctx)
 	if hidden && (r.created != 0 || r.unsure[session.id]) && errors.Is(err, NodeExists) {
 		// The unreadable node may be the registration's own. A session may compare its own
 		// ephemeral node, so a denial of the compare means that the node is another client's.
@@ -344,7 +358,7 @@ func (r *Registration) restore(session *core) error {
 		if !keeps { // Its ACL may name an earlier password, or its revision is unknown.
 			txn = txn.Then(OpDelete(r.path), create)
 		}
-		response, err = txn.Else(create).Commit(r.ctx)
+		response, err = txn.Else(create).send(r.ctx)
 		if errors.Is(err, PermissionDenied) {
 			return taken
 		}
@@ -398,11 +412,12 @@ func (r *Registration) setIfStale(session *core) error {
 
 func (r *Registration) set(ctx context.Context, session *core, data []byte) error {
 	_, err := session.Txn().If(IfCreateRevision(r.path, r.created)).
-		Then(OpSet(r.path, data)).Commit(ctx)
+		Then(OpSet(r.path, data)).send(ctx)
 	return err
 }
 
-// remove deletes the node if it is the registration's own.
+// remove deletes the node if it is the registration's own. It returns nil if there is nothing more
+// to do, which is also so if the node's session is lost and no new one is let in.
 func (r *Registration) remove() error {
 	if r.created == 0 && len(r.unsure) == 0 || errors.Is(r.Err(), WrongCluster) {
 		return nil
@@ -411,6 +426,14 @@ func (r *Registration) remove() error {
 	if err != nil {
 		return err
 	}
+	err = r.removeIn(session)
+	if ownsNothing(err) || session.err() != nil && !temporary(err) {
+		return nil
+	}
+	return err
+}
+
+func (r *Registration) removeIn(session *core) error {
 	own, err := r.own(session)
 	var isOwn *pandov1.Compare
 	switch {
@@ -421,12 +444,8 @@ func (r *Registration) remove() error {
 	default:
 		isOwn = r.isOwnHidden(session)
 	}
-	// A session may compare and delete its own ephemeral node even if it may not read it. So a
-	// denial means that this session has no node there. The node of a lost session expires by
-	// itself.
-	_, err = session.Txn().If(isOwn).Then(OpDelete(r.path)).Commit(r.lineage.ctx)
-	if errors.Is(err, PermissionDenied) {
-		return nil
-	}
+	// A session may compare its own ephemeral node even if it may not read it. An unreadable node of
+	// a lost session expires by itself.
+	_, err = session.Txn().If(isOwn).Then(OpDelete(r.path)).send(r.lineage.ctx)
 	return err
 }

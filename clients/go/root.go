@@ -1,14 +1,11 @@
 package pando
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
-
-	pandov1 "pando.test/client/gen/pando/v1"
 )
 
 // With much more metadata, a server would close the connection without saying why.
@@ -43,18 +40,4 @@ func splitRoot(endpoints []string) (addresses []string, root string, err error) 
 			"/app/jobs, without a last slash, of at most %d bytes", rootBytesMax)
 	}
 	return addresses, root, nil
-}
-
-// checkRoot fails for an older server, which would ignore the root.
-func (s *core) checkRoot(ctx context.Context, on *link) error {
-	if s.lineage.root == "" {
-		return nil
-	}
-	_, err := pandov1.NewNamespaceServiceClient(on.connection).GetRoot(on.sign(ctx),
-		&pandov1.GetRootRequest{})
-	if err != nil && callFailure(err).Reason == Unimplemented {
-		s.endpoints.markTooOld()
-		return serverTooOld("root")
-	}
-	return err
 }

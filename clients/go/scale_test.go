@@ -1,13 +1,11 @@
 package pando_test
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	pando "pando.test/client"
 	pandov1 "pando.test/client/gen/pando/v1"
@@ -97,19 +95,4 @@ func TestBalancingProxy(t *testing.T) {
 		}
 		same(t, events.Len(), 1) // it has never reconnected
 	}
-}
-
-func TestSilentWatchStream(t *testing.T) {
-	w := newWorld(t)
-	proxy := w.ask("balancer fragile").Endpoint
-	session := w.connect(pando.Options{Endpoints: []string{proxy}, SessionTimeout: time.Minute})
-	events := session.Events()
-	watch := must(session.Watch(t.Context(), &pandov1.WatchRequest{
-		Targets: []*pandov1.WatchTarget{pando.WatchNode(w.root)}}))(t)
-	w.ask("silence %s", proxy)
-	must(w.connect(pando.Options{}).Set(t.Context(), &pandov1.SetRequest{Path: w.root}))(t)
-	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
-	defer cancel()
-	same(t, must(watch.Next(ctx))(t).Stat.Version, 1)
-	same(t, events.Len(), 1) // It has never reconnected.
 }

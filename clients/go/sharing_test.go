@@ -58,7 +58,6 @@ func TestRootRefused(t *testing.T) {
 		_, err := pando.Connect(ctx, pando.Options{Endpoints: []string{list}})
 		return err
 	}
-	old := w.ask("balancer rootless").Endpoint
 	for list, says := range map[string]string{
 		"a:1/x,b:2/y":                      "different roots",
 		"a:1/x,b:2":                        "different roots",
@@ -66,14 +65,12 @@ func TestRootRefused(t *testing.T) {
 		"a:1/x/../y":                       "not a valid path",
 		"a:1/" + strings.Repeat("x", 4096): "not a valid path",
 		"a/x":                              "HOST:PORT",
-		old + w.root:                       "upgrade the servers",
 	} {
 		if err := connect(list); err == nil || !strings.Contains(err.Error(), says) {
 			t.Errorf("%.30s: %v does not say %q", list, err, says)
 		}
 	}
-	failsWith(t, connect(old+w.root), pando.Unimplemented)
-	session := w.connect(pando.Options{Endpoints: []string{old + w.root, w.endpoints[0] + w.root}})
+	session := w.connect(pando.Options{Endpoints: []string{w.endpoints[0] + w.root}})
 	must(session.Create(ctx, &pandov1.CreateRequest{Path: "/a"}))(t)
 	same(t, len(w.names(w.connect(pando.Options{Endpoints: []string{w.endpoints[0] + "/"}}))), 1)
 }

@@ -2,6 +2,9 @@ package pando
 
 import (
 	"context"
+	"path"
+	"slices"
+	"strings"
 
 	"google.golang.org/grpc/codes"
 
@@ -40,19 +43,57 @@ func (t *Txn) Else(operations ...*pandov1.TransactOperation) *Txn {
 }
 
 // Commit runs the transaction. If an operation fails, none takes effect, and Error.FailedOperation
-// says which it was. A false condition is no error: see ComparedTrue, or use CommitOrFail.
+// says which it was.
+//
+// If the guard of a lock is false and the transaction has no Else, Commit fails with CompareFailed.
+// Any other false condition is no error: see ComparedTrue, or use CommitOrFail.
 func (t *Txn) Commit(ctx context.Context) (*pandov1.TransactResponse, error) {
+	response, err := t.send(ctx)
+	if err != nil || response.ComparedTrue || len(t.request.ElseOperations) > 0 {
+		return response, err
+	}
+	guards := slices.DeleteFunc(slices.Clone(t.request.Compares),
+		func(condition *pandov1.Compare) bool { return !isGuard(condition) })
+	if len(guards) == 0 {
+		return response, nil
+	}
+	if len(guards) < len(t.request.Compares) {
+		// A guard never becomes true again. So if all are true now, another condition was false.
+		alone, err := t.session.Txn().If(guards...).send(ctx)
+		if err != nil {
+			return nil, callFailure(err).without("maybe_applied")
+		}
+		if alone.ComparedTrue {
+			return response, nil
+		}
+	}
+	return response, compareFailed()
+}
+
+// CommitOrFail is like Commit, but fails with CompareFailed if any condition is false. The
+// operations of Else have then been applied, and the response is returned, too.
+func (t *Txn) CommitOrFail(ctx context.Context) (*pandov1.TransactResponse, error) {
+	response, err := t.send(ctx)
+	if err == nil && !response.ComparedTrue {
+		err = compareFailed()
+	}
+	return response, err
+}
+
+// send runs the transaction, and takes no false condition for an error.
+func (t *Txn) send(ctx context.Context) (*pandov1.TransactResponse, error) {
 	return t.session.Transact(ctx, &t.request)
 }
 
-// CommitOrFail is like Commit, but fails with CompareFailed if a condition, such as the guard of a
-// lock, is false. The operations of Else have then been applied, and the response is returned, too.
-func (t *Txn) CommitOrFail(ctx context.Context) (*pandov1.TransactResponse, error) {
-	response, err := t.Commit(ctx)
-	if err == nil && !response.ComparedTrue {
-		err = failure(CompareFailed, codes.FailedPrecondition, "a condition of the transaction is false")
-	}
-	return response, err
+func compareFailed() error {
+	return failure(CompareFailed, codes.FailedPrecondition, "a condition of the transaction is false")
+}
+
+// isGuard reports whether the condition has the form that Lock.Guard gives it.
+func isGuard(condition *pandov1.Compare) bool {
+	return condition.GetSubject() == pandov1.CompareSubject_COMPARE_SUBJECT_CREATE_REVISION &&
+		condition.GetRelation() == pandov1.CompareRelation_COMPARE_RELATION_EQUAL &&
+		strings.HasPrefix(path.Base(condition.GetPath()), "session-")
 }
 
 // IfExists is true if the node exists.

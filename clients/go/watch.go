@@ -33,8 +33,8 @@ func WatchSubtree(path string) *pandov1.WatchTarget {
 }
 
 // Watch delivers the events of its targets: each one once, in order and without gaps, whichever
-// servers fail. It ends with Compacted if changes that it needs have been discarded, and when the
-// session ends.
+// servers fail. It ends with Compacted if changes that it needs have been discarded, with
+// PermissionDenied if an ACL hides a node that it follows, and when the session ends.
 type Watch struct {
 	// With SendInitial, the state before the first event, as of StartRevision - 1.
 	Initial       []*pandov1.WalkEntry

@@ -340,17 +340,6 @@ func (w *watches) disconnected() {
 	}
 }
 
-// refused ends all watches, because the server has refused the stream.
-func (w *watches) refused(err error) {
-	w.mutex.Lock()
-	defer w.mutex.Unlock()
-	for watch := range w.all {
-		w.drop(watch, err)
-	}
-	w.stream = watchStream{byID: map[int64]*Watch{}}
-	w.notify()
-}
-
 // --- With the mutex held ------------------------------------------------------------------------
 
 func (w *watches) move(watch *Watch, state watchState) {

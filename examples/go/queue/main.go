@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 
@@ -22,8 +23,12 @@ func take(ctx context.Context, session *pando.Session) []byte {
 	defer watch.Close()
 	_, err = session.Create(ctx, &v1.CreateRequest{Path: root, IfNotExists: true})
 	connect.Check(err)
+list:
 	for {
 		for item, err := range session.Children(ctx, &v1.ListRequest{Path: root, WithData: true}) {
+			if errors.Is(err, pando.Compacted) { // The list is too old to go on.
+				continue list
+			}
 			connect.Check(err)
 			path := root + "/" + item.Name
 			taken, err := session.Txn().If(pando.IfExists(path)).Then(pando.OpDelete(path)).Commit(ctx)
