@@ -7,7 +7,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import pando.v1.CampaignRequest;
 import pando.v1.CampaignResponse;
 import pando.v1.ElectionServiceGrpc;
@@ -16,12 +15,11 @@ import pando.v1.LockResponse;
 import pando.v1.LockServiceGrpc;
 
 /**
- * The wait for a lock or an election. If it fails in any way, its claim leaves the queue. Used by
- * the session's thread only, once it is started.
+ * The wait for a lock or an election. It keeps its place whichever servers and connections fail. If
+ * it fails in any way, its claim leaves the queue. Used by the session's thread only, once it is
+ * started.
  */
 final class Acquisition<H extends HeldLock> {
-  // Matches the place that a server of version 0.1.0 gives. Such a server ignores claims and modes.
-  private static final Pattern PLACE_WITHOUT_CLAIM = Pattern.compile("/session-[0-9a-f]{16}$");
   // The server ends a wait at its timeout. The client does so this much later, if no answer comes.
   private static final Duration GRACE = Duration.ofSeconds(1);
   // A longer timeout is the same as none, and might not fit into the nanoseconds of a long.
@@ -57,7 +55,11 @@ final class Acquisition<H extends HeldLock> {
         request,
         new Claim(core, request.getName(), false, 0, "", 0),
         link -> {
-          var signed = request.toBuilder().setHeader(core.header()).setClaimId(self.claim.id());
+          var signed =
+              request.toBuilder()
+                  .setHeader(core.header())
+                  .setClaimId(self.claim.id())
+                  .setKeepPlace(true);
           self.waitMs().ifPresent(signed::setWaitTimeoutMs);
           return link.unary(
               LockServiceGrpc.getLockMethod(),
@@ -75,7 +77,11 @@ final class Acquisition<H extends HeldLock> {
         request,
         new Claim(core, request.getName(), true, 0, "", 0),
         link -> {
-          var signed = request.toBuilder().setHeader(core.header()).setClaimId(self.claim.id());
+          var signed =
+              request.toBuilder()
+                  .setHeader(core.header())
+                  .setClaimId(self.claim.id())
+                  .setKeepPlace(true);
           self.waitMs().ifPresent(signed::setWaitTimeoutMs);
           return link.unary(
               ElectionServiceGrpc.getCampaignMethod(),
@@ -142,13 +148,21 @@ final class Acquisition<H extends HeldLock> {
   private <A> void enter(
       Function<Link, CompletableFuture<A>> enter, BiFunction<Claim, A, Claim> granted) {
     claim = new Claim(core, claim.name(), claim.election(), core.nextClaimId(), "", 0);
+    await(enter, granted);
+  }
+
+  private <A> void await(
+      Function<Link, CompletableFuture<A>> enter, BiFunction<Claim, A, Claim> granted) {
+    if (result.isDone()) {
+      return;
+    }
     CompletableFuture<A> waiting =
-        RepeatedCall.of(
+        RepeatedCall.quiet(
             core,
-            null,
             link -> {
               CompletableFuture<A> attempt = enter.apply(link);
-              attempt.whenComplete((grant, thrown) -> lastFailure = thrown);
+              attempt.whenComplete(
+                  (grant, thrown) -> lastFailure = attempt.isCancelled() ? null : thrown);
               return attempt;
             });
     call = waiting;
@@ -163,6 +177,11 @@ final class Acquisition<H extends HeldLock> {
         }
         // Its place was deleted while it waited.
         case PandoException.NoNode _ -> enter(enter, granted);
+        // The server's own steps have failed, which says nothing about the lock.
+        case PandoException undecided
+            when undecided instanceof PandoException.Compacted
+                || undecided.reason().equals("SESSION_MOVED") ->
+            core.pause(RepeatedCall.PAUSE, () -> await(enter, granted));
         // This timeout means that the lock is busy: the call has no timeout of its own, and it
         // retries a server's retriable TIMEOUT.
         case PandoException.TimedOut ended ->
@@ -179,10 +198,6 @@ final class Acquisition<H extends HeldLock> {
 
   /** Runs {@code again} if the place was deleted as soon as it was granted. */
   private void hold(Runnable again) {
-    if (PLACE_WITHOUT_CLAIM.matcher(claim.place()).find()) {
-      result.completeExceptionally(PandoException.serverTooOld("locks and elections"));
-      return;
-    }
     held = hold.apply(claim);
     held.watch()
         .whenComplete((watching, thrown) -> {
@@ -201,6 +216,9 @@ final class Acquisition<H extends HeldLock> {
   }
 
   private void abandon() {
+    if (call == null) {
+      return; // It was cancelled before it began.
+    }
     call.cancel(false);
     if (held == null) {
       claim.leave();

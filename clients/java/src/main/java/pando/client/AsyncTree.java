@@ -28,6 +28,7 @@ import pando.v1.GetAclResponse;
 import pando.v1.GetRequest;
 import pando.v1.GetResponse;
 import pando.v1.LeaderRequest;
+import pando.v1.LeaderResponse;
 import pando.v1.ListRequest;
 import pando.v1.ListResponse;
 import pando.v1.PipelineOperation;
@@ -61,9 +62,9 @@ public final class AsyncTree {
   private static final Set<String> WAITING_METHODS = Set.of("Lock", "Campaign");
 
   final Lineage lineage;
+  final Duration timeout;
 
   private final Supplier<Core> session; // gives the session for a call that begins now
-  private final Duration timeout;
   private final boolean linearizable;
   private final boolean direct;
 
@@ -154,7 +155,10 @@ public final class AsyncTree {
         (result, header) -> result.getDelete().toBuilder().setHeader(header).build());
   }
 
-  /** Returns a page of a node's children. */
+  /**
+   * Returns a page of a node's children. All pages are of the first page's revision. A later page
+   * fails with {@link PandoException.Compacted} once the server has forgotten that revision.
+   */
   public CompletableFuture<ListResponse> list(ListRequest request) {
     return read(
         request.getHeader(),
@@ -179,7 +183,8 @@ public final class AsyncTree {
 
   /**
    * Applies all {@code then_operations} if every compare is true, else all {@code else_operations}.
-   * If an operation fails, none is applied.
+   * If an operation fails, none is applied. {@link PandoException.ResponseLost} means that the
+   * transaction was applied, and that the data that it read is gone.
    */
   public CompletableFuture<TransactResponse> transact(TransactRequest request) {
     return write(
@@ -201,14 +206,15 @@ public final class AsyncTree {
   public CompletableFuture<Subtree> walk(WalkRequest request) {
     Core core = session.get();
     return deliver(
-        RepeatedCall.of(
+        RepeatedCall.prompt(
                 core,
                 timeout,
-                link ->
+                (link, heard) ->
                     link.parts(
                         TreeServiceGrpc.getWalkMethod(),
                         request.toBuilder().setHeader(header(core, request.getHeader())).build(),
-                        WalkResponse::getHeader))
+                        WalkResponse::getHeader,
+                        heard))
             .thenApply(Subtree::of));
   }
 
@@ -236,9 +242,10 @@ public final class AsyncTree {
 
   /**
    * Waits for the lock at {@code path}, without a limit unless the options have one; the timeout of
-   * calls does not apply. Locks are granted in order of arrival. Two threads of one session exclude
-   * each other like any others, so a lock is not reentrant. If the future fails or is cancelled,
-   * the lock is never held. At most 500 calls of a session can wait.
+   * calls does not apply. Locks are granted in order of arrival, and a waiter keeps its position
+   * while its session lives. Two threads of one session exclude each other like any others, so a
+   * lock is not reentrant. If the future fails or is cancelled, the lock is never held. At most 500
+   * calls of a session can wait.
    */
   public CompletableFuture<HeldLock> lock(String path, LockOptions options) {
     return deliver(
@@ -265,8 +272,21 @@ public final class AsyncTree {
 
   /** Returns the leader of the election at {@code path}, if there is one. */
   public CompletableFuture<Optional<ElectionLeader>> leader(String path) {
-    return call(
-            ElectionServiceGrpc.getLeaderMethod(), LeaderRequest.newBuilder().setName(path).build())
+    var request = LeaderRequest.newBuilder().setName(path).build();
+    if (Backlog.isTooLarge(request)) {
+      return CompletableFuture.failedFuture(PandoException.tooLarge(request));
+    }
+    Core core = session.get();
+    return deliver(
+            RepeatedCall.prompt(
+                core,
+                timeout,
+                (link, _) ->
+                    link.unary(
+                        ElectionServiceGrpc.getLeaderMethod(),
+                        request.toBuilder().setHeader(header(core, request.getHeader())).build(),
+                        LeaderResponse::getHeader,
+                        CallOptions.DEFAULT)))
         .thenApply(found -> found.hasLeader() ? Optional.of(found.getLeader()) : Optional.empty());
   }
 
@@ -331,7 +351,7 @@ public final class AsyncTree {
     }
     Core core = session.get();
     CompletableFuture<A> answer =
-        RepeatedCall.of(
+        RepeatedCall.ofProgram(
             core,
             timeout,
             link -> {
@@ -351,7 +371,7 @@ public final class AsyncTree {
     return new AsyncTree(lineage, session, timeout, linearizable, true);
   }
 
-  private <A> CompletableFuture<A> deliver(CompletableFuture<A> own) {
+  <A> CompletableFuture<A> deliver(CompletableFuture<A> own) {
     return deliver(own, unwanted -> {});
   }
 
@@ -383,15 +403,20 @@ public final class AsyncTree {
   private <A> CompletableFuture<A> write(
       PipelineOperation.Builder message, BiFunction<PipelineResult, ResponseHeader, A> answer) {
     return deliver(
-        session.get().submit(new Operation<>(message.build(), true, false, timeout, answer)));
+        session
+            .get()
+            .submit(
+                new Operation<>(
+                    message.build(), true, Consistency.CONSISTENCY_UNSPECIFIED, timeout, answer)));
   }
 
   private <A> CompletableFuture<A> read(
       RequestHeader asked,
       PipelineOperation.Builder message,
       BiFunction<PipelineResult, ResponseHeader, A> answer) {
-    boolean all = consistency(asked) == Consistency.CONSISTENCY_LINEARIZABLE;
     return deliver(
-        session.get().submit(new Operation<>(message.build(), false, all, timeout, answer)));
+        session
+            .get()
+            .submit(new Operation<>(message.build(), false, consistency(asked), timeout, answer)));
   }
 }

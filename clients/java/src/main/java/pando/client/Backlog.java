@@ -68,7 +68,7 @@ final class Backlog {
       if (!operation.isDone()) { // cancelled or timed out otherwise
         bytes += operation.message().getSerializedSize();
         if (!taken.isEmpty()
-            && (bytes > MESSAGE_BYTES_MAX || operation.linearizable != taken.get(0).linearizable)) {
+            && (bytes > MESSAGE_BYTES_MAX || operation.consistency != taken.get(0).consistency)) {
           break;
         }
         operation.sent = true;

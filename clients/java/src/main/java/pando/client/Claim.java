@@ -18,41 +18,55 @@ record Claim(Core core, String name, boolean election, long id, String place, lo
     return new Claim(core, name, election, id, ownershipPath, fencingToken);
   }
 
-  /** Gives up the place. Completes when a server has answered or the session has ended. */
+  /**
+   * Gives up the place. It keeps trying after any error, and completes when the place is gone or
+   * the session has ended. Otherwise the session's heartbeats would keep a lock that nobody holds.
+   */
   CompletableFuture<Void> leave() {
-    return RepeatedCall.of(core, null, this::leave)
-        .handle((response, thrown) -> {
-          PandoException error = thrown == null ? null : PandoException.of(thrown);
-          if (error == null
-              || error instanceof PandoException.SessionLost
-              || error instanceof PandoException.SessionClosed) {
-            return null; // the place ends with the session
-          }
-          if (error instanceof PandoException.PermissionDenied) {
-            return null; // a session may always give up its place, so it has none
-          }
-          throw error;
-        });
+    var left = new CompletableFuture<Void>();
+    keepLeaving(left);
+    return left;
   }
 
-  private CompletableFuture<Object> leave(Link link) {
-    String byName = place.isEmpty() ? name : "";
-    long byId = place.isEmpty() ? id : 0;
-    if (election) {
-      var request = ResignRequest.newBuilder().setHeader(core.header()).setOwnershipPath(place);
-      return link.unary(
-              ElectionServiceGrpc.getResignMethod(),
-              request.setName(byName).setClaimId(byId).build(),
-              ResignResponse::getHeader,
-              CallOptions.DEFAULT)
-          .thenApply(response -> response);
+  private void keepLeaving(CompletableFuture<Void> left) {
+    CompletableFuture<?> call =
+        election
+            ? RepeatedCall.prompt(core, null, (link, _) -> resign(link))
+            : RepeatedCall.prompt(core, null, (link, _) -> unlock(link));
+    call.whenComplete((response, thrown) -> {
+      PandoException error = thrown == null ? null : PandoException.of(thrown);
+      if (error == null
+          || error.showsNoOwnNode()
+          || error instanceof PandoException.SessionLost
+          || core.end() != null) {
+        left.complete(null);
+      } else {
+        core.pause(Lineage.DENIED_PAUSE, () -> keepLeaving(left));
+      }
+    });
+  }
+
+  private CompletableFuture<ResignResponse> resign(Link link) {
+    var request = ResignRequest.newBuilder().setHeader(core.header()).setOwnershipPath(place);
+    if (place.isEmpty()) {
+      request.setName(name).setClaimId(id);
     }
-    var request = UnlockRequest.newBuilder().setHeader(core.header()).setOwnershipPath(place);
     return link.unary(
-            LockServiceGrpc.getUnlockMethod(),
-            request.setName(byName).setClaimId(byId).build(),
-            UnlockResponse::getHeader,
-            CallOptions.DEFAULT)
-        .thenApply(response -> response);
+        ElectionServiceGrpc.getResignMethod(),
+        request.build(),
+        ResignResponse::getHeader,
+        CallOptions.DEFAULT);
+  }
+
+  private CompletableFuture<UnlockResponse> unlock(Link link) {
+    var request = UnlockRequest.newBuilder().setHeader(core.header()).setOwnershipPath(place);
+    if (place.isEmpty()) {
+      request.setName(name).setClaimId(id);
+    }
+    return link.unary(
+        LockServiceGrpc.getUnlockMethod(),
+        request.build(),
+        UnlockResponse::getHeader,
+        CallOptions.DEFAULT);
   }
 }

@@ -15,8 +15,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import pando.v1.CloseRequest;
-import pando.v1.GetRootRequest;
-import pando.v1.NamespaceServiceGrpc;
 import pando.v1.OpenRequest;
 import pando.v1.OpenResponse;
 import pando.v1.RequestHeader;
@@ -58,6 +56,8 @@ final class Core implements Lease {
   private final CompletableFuture<Void> over = new CompletableFuture<>();
 
   private final Backlog backlog = new Backlog();
+  // It outlives the links, because reaching it ends a link.
+  private final SilenceLimit pipelineSilence = new SilenceLimit();
   private final Endpoints endpoints;
   // It replaces a lost session, so it does not give up while no server answers.
   private final boolean successor;
@@ -171,7 +171,8 @@ final class Core implements Lease {
   }
 
   /**
-   * Moves to another server without an event, unless that could cost a call its place in a queue.
+   * Moves to another server without an event, unless calls that wait in a queue would have to be
+   * repeated.
    */
   boolean tryMove(Endpoint to, Credentials credentials) {
     if (queued.get() > 0 || closing) {
@@ -241,11 +242,10 @@ final class Core implements Lease {
     made.ended().thenAccept(why -> ended(made, credentials.security.explain(why)));
     made.onDenial(
         new IdentityRenewal(this, made, endpoints.current(), credentials.identities)::denied);
-    checkRoot(made)
-        .thenCompose(checked -> id == 0 ? openSession(made) : done())
+    (id == 0 ? openSession(made) : CompletableFuture.completedFuture(null))
         .thenCompose(open -> {
           long sentAt = System.nanoTime();
-          return made.attach(backlog)
+          return made.attach(backlog, pipelineSilence)
               .thenAccept(header -> attached(made, credentials, sentAt, header));
         })
         .exceptionally(error -> {
@@ -270,26 +270,6 @@ final class Core implements Lease {
     made.fail(
         PandoException.unavailable(
             "took the connection, and did not answer within " + patience.toMillis() + " ms"));
-  }
-
-  private static CompletableFuture<Void> done() {
-    return CompletableFuture.completedFuture(null);
-  }
-
-  /** Fails for an older server, which would ignore the root. */
-  private CompletableFuture<?> checkRoot(Link made) {
-    if (options.root.isEmpty()) {
-      return done();
-    }
-    return made.greet(NamespaceServiceGrpc.getGetRootMethod(), GetRootRequest.getDefaultInstance())
-        .exceptionally(thrown -> {
-          PandoException error = PandoException.of(thrown);
-          if (!error.reason().equals("UNIMPLEMENTED")) {
-            throw error;
-          }
-          endpoints.markTooOld();
-          throw PandoException.serverTooOld("root");
-        });
   }
 
   private CompletableFuture<Void> openSession(Link made) {
@@ -356,7 +336,7 @@ final class Core implements Lease {
     boolean reopening = successor && !opened.isDone();
     // A renewal of the identities may be half written, which must not cost the session.
     boolean mayBeRenewed = why.isDenial() && opened.isDone() && lineage.identities.mayChange();
-    boolean isFinal = (why.isFinal() && !mayBeRenewed) || (id == 0 && endpoints.allTooOld());
+    boolean isFinal = why.isFinal() && !mayBeRenewed;
     if (isFinal && (!reopening || why.isFatal())) {
       finish(opened.isDone() ? PandoException.lost(why.getMessage()) : why);
       return;
@@ -446,10 +426,10 @@ final class Core implements Lease {
     } else if (!closing) {
       closing = true;
       CloseRequest request = CloseRequest.newBuilder().setHeader(header()).build();
-      RepeatedCall.of(
+      RepeatedCall.prompt(
               this,
               CLOSE_TIMEOUT,
-              current -> current.greet(SessionServiceGrpc.getCloseMethod(), request))
+              (current, _) -> current.greet(SessionServiceGrpc.getCloseMethod(), request))
           .whenComplete((response, error) -> finish.run());
     }
   }

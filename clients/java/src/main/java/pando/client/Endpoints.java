@@ -2,12 +2,10 @@ package pando.client;
 
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /** Which endpoint to try next, and why the others failed. */
@@ -17,7 +15,6 @@ final class Endpoints {
   private static final Duration PAUSE_MAX = Duration.ofMillis(500);
 
   private final Map<String, PandoException> failures = new HashMap<>(); // by key
-  private final Set<Endpoint> tooOld = new HashSet<>(); // those that know no roots
   private List<Endpoint> all; // in order of preference
   private Endpoint current;
   private int tried; // in this round
@@ -51,15 +48,6 @@ final class Endpoints {
     all = found;
     failures.keySet().retainAll(all.stream().map(Endpoint::key).toList());
     return all.stream().takeWhile(endpoint -> !endpoint.equals(current)).toList();
-  }
-
-  /** Notes that the current server cannot serve a root. */
-  void markTooOld() {
-    tooOld.add(current);
-  }
-
-  boolean allTooOld() {
-    return tooOld.containsAll(all);
   }
 
   /** Returns the id of an ensemble that was restored from the session's, if a server named one. */

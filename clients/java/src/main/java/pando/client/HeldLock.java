@@ -46,7 +46,10 @@ public class HeldLock implements AutoCloseable {
     return claim.place();
   }
 
-  /** Returns a condition for transactions that is true while the lock is held. */
+  /**
+   * Returns a condition for transactions that is true while the lock is held. Once it is false,
+   * {@link Transaction#commit} fails, unless the transaction has operations for that case.
+   */
   public final Compare guard() {
     return Transaction.createRevision(claim.place(), claim.token());
   }
@@ -66,7 +69,8 @@ public class HeldLock implements AutoCloseable {
 
   /**
    * Gives the lock up. It may be called again, and does nothing after a loss. An interrupt does not
-   * end it. If it throws {@link PandoException.TimedOut}, the release continues in the background.
+   * end it. If it throws {@link PandoException.TimedOut}, the release continues in the background
+   * until it is done or the session has ended.
    */
   public final void release() {
     Tree.awaitUninterruptibly(giveUp());
@@ -109,7 +113,7 @@ public class HeldLock implements AutoCloseable {
 
   /**
    * Watches the lock's node, or polls it while the server refuses that. The future fails if the
-   * node is gone, or may not be read.
+   * node is gone.
    */
   final CompletableFuture<Void> watch() {
     subscription = Subscription.of(Watch.nodeWithoutData(claim.place()), true, new Receiver());
@@ -167,10 +171,7 @@ public class HeldLock implements AutoCloseable {
   private final class Receiver implements Subscription.Receiver {
     @Override
     public void started(List<WalkEntry> initial, long revision) {
-      if (initial.isEmpty()) {
-        // A watch also omits a node that the session may not read, so a read must tell which it is.
-        poll();
-      } else if (initial.get(0).getStat().getCreateRevision() != claim.token()) {
+      if (initial.isEmpty() || initial.get(0).getStat().getCreateRevision() != claim.token()) {
         lose(deleted());
       } else {
         watching.complete(null);

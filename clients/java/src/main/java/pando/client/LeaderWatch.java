@@ -71,7 +71,7 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
             return CompletableFuture.completedFuture(null);
           }
           CompletableFuture<PandoException> reading =
-              RepeatedCall.of(core, null, link -> read(core, link));
+              RepeatedCall.quiet(core, link -> read(core, link));
           call = reading;
           return reading;
         })
@@ -91,7 +91,8 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
 
   /**
    * Reads a stream. The future fails when that ends, except that OVERLOADED is its result, because
-   * a RepeatedCall would try again too soon.
+   * a RepeatedCall would try again too soon. The header names the newest revision that the session
+   * has seen, so no stream goes back to an older leader.
    */
   private CompletableFuture<PandoException> read(Core core, Link link) {
     var ended = new CompletableFuture<PandoException>();

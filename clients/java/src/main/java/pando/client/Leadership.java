@@ -29,7 +29,7 @@ public final class Leadership extends HeldLock {
     return new Transaction(new AsyncTree(claim.core().lineage, claim::core))
         .when(guard())
         .set(ownershipPath(), data)
-        .commitAsync()
+        .send()
         .thenAccept(response -> {
           if (!response.getComparedTrue()) {
             throw deleted();

@@ -19,8 +19,8 @@ import pando.v1.RequestHeader;
  */
 final class Lineage {
   static final Duration REFUSED_PAUSE = Duration.ofMillis(500);
+  static final Duration DENIED_PAUSE = Duration.ofSeconds(1);
 
-  private static final Duration DENIED_PAUSE = Duration.ofSeconds(1);
   private static final Duration TEMPORARY_PAUSE = Duration.ofMillis(20);
   // A registration takes over the nodes of this many lost sessions. Older ones have long expired.
   private static final int LOST_MAX = 64;
@@ -68,11 +68,13 @@ final class Lineage {
   }
 
   /**
-   * Returns whether an object retries after an error. After a refusal or a denial, it retries only
-   * if it has opened before; otherwise its caller gets the error.
+   * Returns whether an object retries after an error. After a denial, or if a quota or a disk is
+   * full, it retries only if it has opened before; otherwise its caller gets the error.
    */
   static boolean passes(PandoException error, boolean hasOpened) {
-    return (error.isRefusal() || error.isDenial()) ? hasOpened : isTemporary(error);
+    return (error instanceof PandoException.NoSpace || error.isDenial())
+        ? hasOpened
+        : isTemporary(error);
   }
 
   /** Asks for the credentials of a new connection. See {@link Renewable#ask}. */

@@ -30,10 +30,7 @@ import pando.v1.WatchManyResponse;
  */
 final class Link {
   static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
-  // The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
-  // enough, because a proxy may send them to a different server. The limit is at least half of the
-  // session's timeout, and doubles whenever it is reached, so that a large message still gets
-  // through a slow network.
+  // A WatchMany may be silent this long, or for half of the session's timeout if that is longer.
   private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
@@ -45,12 +42,13 @@ final class Link {
   private final Watches watches;
   private final Deque<Held> held = new ArrayDeque<>();
   private final CompletableFuture<PandoException> ended = new CompletableFuture<>();
+  private final SilenceLimit watchSilence = new SilenceLimit();
   private Runnable denied = () -> {};
   private Pipeline pipeline;
   private Beat beat;
   private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
   private Loop.Timer silence = () -> {};
-  private Duration silenceMax = WATCH_SILENCE_MAX;
+  private boolean watchOpened; // the stream's opening response has arrived
 
   Link(
       ManagedChannel connection,
@@ -93,13 +91,12 @@ final class Link {
   }
 
   /** Attaches the session. Requests sent to earlier servers no longer take effect. */
-  CompletableFuture<ResponseHeader> attach(Backlog backlog) {
-    pipeline = new Pipeline(channel, this, lease, backlog);
+  CompletableFuture<ResponseHeader> attach(Backlog backlog, SilenceLimit limit) {
+    pipeline = new Pipeline(channel, this, lease, loop, backlog, limit);
     return pipeline.attached();
   }
 
   void serve() {
-    silenceMax = Collections.max(List.of(WATCH_SILENCE_MAX, lease.timeout().dividedBy(2)));
     beat = new Beat(channel, lease, loop, this::fail);
     updateWatches();
     pipeline.serve();
@@ -116,6 +113,7 @@ final class Link {
       if (watch == null) {
         watch = stream(TreeServiceGrpc.getWatchManyMethod(), this::watched, this::watchFailed);
         next.get().setHeader(lease.header());
+        watchOpened = false;
         limitSilence();
       }
       watch.send(next.get().build());
@@ -206,9 +204,15 @@ final class Link {
     return result;
   }
 
-  /** Makes a call with several responses. Cancelling the future cancels the call. */
+  /**
+   * Makes a call with several responses, and runs {@code heard} after each. Cancelling the future
+   * cancels the call.
+   */
   <Q, A> CompletableFuture<List<A>> parts(
-      MethodDescriptor<Q, A> method, Q request, Function<A, ResponseHeader> header) {
+      MethodDescriptor<Q, A> method,
+      Q request,
+      Function<A, ResponseHeader> header,
+      Runnable heard) {
     var call = channel.newCall(method, CallOptions.DEFAULT);
     var result = new Result<List<A>>(call);
     ClientCalls.asyncServerStreamingCall(
@@ -219,6 +223,7 @@ final class Link {
 
           @Override
           public void onNext(A part) {
+            heard.run();
             hold(header.apply(part), () -> parts.add(part), result::completeExceptionally);
           }
 
@@ -263,15 +268,21 @@ final class Link {
 
   private void limitSilence() {
     silence.cancel();
-    silence = loop.schedule(silenceMax, this::watchFellSilent);
+    Duration least = Collections.max(List.of(WATCH_SILENCE_MAX, lease.timeout().dividedBy(2)));
+    silence = loop.schedule(watchSilence.of(least), this::watchFellSilent);
   }
 
   private void watchFellSilent() {
-    silenceMax = silenceMax.multipliedBy(2);
+    watchSilence.reached();
     rewatch();
   }
 
   private void watched(WatchManyResponse response) {
+    // The opening response is small, so it does not show that large ones get through.
+    if (watchOpened) {
+      watchSilence.reset();
+    }
+    watchOpened = true;
     limitSilence();
     lease.heard(response.getHeader());
     watches.take(response);
@@ -281,11 +292,7 @@ final class Link {
 
   private void watchFailed(PandoException error) {
     silence.cancel();
-    if (error.reason().equals("UNIMPLEMENTED")) {
-      watch = null;
-      watches.end(PandoException.serverTooOld("watches"));
-      release();
-    } else if (survives(error)) {
+    if (survives(error)) {
       loop.schedule(REOPEN_PAUSE, this::rewatch);
     } else {
       fail(error);

@@ -3,6 +3,7 @@ package pando.client;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import pando.v1.Consistency;
 import pando.v1.PipelineOperation;
 import pando.v1.PipelineResult;
 import pando.v1.ResponseHeader;
@@ -13,7 +14,7 @@ import pando.v1.ResponseHeader;
  */
 final class Operation<A> extends CompletableFuture<A> {
   final boolean isWrite;
-  final boolean linearizable;
+  final Consistency consistency;
   final Duration timeout;
   boolean sent; // a server may have received it
   Loop.Timer deadline;
@@ -24,12 +25,12 @@ final class Operation<A> extends CompletableFuture<A> {
   Operation(
       PipelineOperation message,
       boolean isWrite,
-      boolean linearizable,
+      Consistency consistency,
       Duration timeout,
       BiFunction<PipelineResult, ResponseHeader, A> answer) {
     this.message = message;
     this.isWrite = isWrite;
-    this.linearizable = linearizable;
+    this.consistency = consistency;
     this.timeout = timeout;
     this.answer = answer;
   }

@@ -36,6 +36,11 @@ final class OwnNode {
     this.data = data;
   }
 
+  /** Returns the create_revision of the last node that it has made, or 0. */
+  long created() {
+    return created;
+  }
+
   boolean isNewerThan(Stat other) {
     return created > other.getCreateRevision();
   }
@@ -50,7 +55,7 @@ final class OwnNode {
     return new Transaction(core.tree())
         .when(hasRevision(created))
         .set(path, newData)
-        .commitAsync()
+        .send()
         .thenRun(() -> {
           data = newData;
           stale = false;
@@ -70,24 +75,31 @@ final class OwnNode {
         });
   }
 
-  /** Deletes the node, even if the session may not read it. */
+  /**
+   * Deletes the node, even if the session may not read it. It succeeds if there is nothing more to
+   * do, which is also so if the node's session is lost and no new one is let in.
+   */
   CompletableFuture<Void> remove() {
     if (wasNeverMade()) {
       return CompletableFuture.completedFuture(null);
     }
-    return lineage
-        .session()
-        .thenCompose(core -> find(core).thenCompose(own -> delete(core, own)))
+    return lineage.session().thenCompose(this::removeIn);
+  }
+
+  private CompletableFuture<Void> removeIn(Core core) {
+    return find(core)
+        .thenCompose(own -> delete(core, own))
         .handle((done, thrown) -> {
-          // After a denial the node may still exist, so it must be recognized later: servers
-          // of 0.3.0 do not let a session without access delete its own node.
           if (thrown == null) {
             created = 0;
             unsure.clear();
-          } else if (!PandoException.of(thrown).isDenial()) {
-            throw PandoException.of(thrown);
+            return null;
           }
-          return null;
+          PandoException error = PandoException.of(thrown);
+          if (error.showsNoOwnNode() || (core.end() != null && !Lineage.isTemporary(error))) {
+            return null;
+          }
+          throw error;
         });
   }
 
@@ -98,7 +110,7 @@ final class OwnNode {
   private CompletableFuture<Void> delete(Core core, Optional<Stat> own) {
     Compare isOwn =
         own.map(stat -> hasRevision(stat.getCreateRevision())).orElseGet(() -> isOwnHidden(core));
-    return new Transaction(core.tree()).when(isOwn).delete(path).commitAsync().thenRun(() -> {});
+    return new Transaction(core.tree()).when(isOwn).delete(path).send().thenRun(() -> {});
   }
 
   /**
@@ -115,7 +127,7 @@ final class OwnNode {
       return takenIfDenied(create(core, Optional.of(isOwnHidden(core))), failure);
     }
     CompletableFuture<TransactResponse> compared =
-        new Transaction(core.tree()).when(hasRevision(created)).commitAsync();
+        new Transaction(core.tree()).when(hasRevision(created)).send();
     return takenIfDenied(compared, failure)
         .thenCompose(response ->
             response.getComparedTrue() ? setIfStale(core) : create(core, Optional.empty()));
@@ -151,7 +163,7 @@ final class OwnNode {
                 .otherwise();
     return transaction
         .create(create)
-        .commitAsync()
+        .send()
         .whenComplete((response, thrown) -> {
           if (thrown != null && PandoException.of(thrown).maybeApplied()) {
             unsure.add(core.id());

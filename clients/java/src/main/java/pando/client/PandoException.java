@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletionException;
@@ -46,6 +47,7 @@ public class PandoException extends RuntimeException {
           Map.entry("COMPACTED", Compacted::new),
           Map.entry("TIMEOUT", PandoException::timedOutOrBusy),
           Map.entry("WRONG_CLUSTER", WrongCluster::new),
+          Map.entry("RESPONSE_LOST", ResponseLost::new),
           // Reasons of this package, not of the servers.
           Map.entry("NO_SERVER", Unavailable::new),
           Map.entry("COMPARE_FAILED", CompareFailed::new),
@@ -136,13 +138,6 @@ public class PandoException extends RuntimeException {
             + Backlog.bytesMax(request));
   }
 
-  static PandoException serverTooOld(String feature) {
-    return make(
-        "UNIMPLEMENTED",
-        Status.Code.UNIMPLEMENTED,
-        "the server is too old for this client's " + feature + ": upgrade the servers first");
-  }
-
   static PandoException tooManyWaiting(int max) {
     return make(
         new Failure(
@@ -206,11 +201,8 @@ public class PandoException extends RuntimeException {
         }
       }
     }
-    return switch (status.getCode()) {
-      case UNIMPLEMENTED -> make("UNIMPLEMENTED", status.getCode(), describe(status));
-      case INVALID_ARGUMENT -> make("INVALID_ARGUMENT", status.getCode(), describe(status));
-      default -> make("NO_SERVER", status.getCode(), describe(status));
-    };
+    // Whatever its code, the status is that of a proxy or of the connection.
+    return make("NO_SERVER", status.getCode(), describe(status));
   }
 
   /** Adds the innermost cause, which is that of the network or of TLS, to gRPC's message. */
@@ -244,7 +236,7 @@ public class PandoException extends RuntimeException {
   /** Returns whether every other server would answer the same. */
   final boolean isFinal() {
     return switch (reason()) {
-      case "NO_SERVER", "WRONG_CLUSTER", "SESSION_MOVED", "UNIMPLEMENTED" -> false;
+      case "NO_SERVER", "WRONG_CLUSTER", "SESSION_MOVED" -> false;
       default -> !retriable();
     };
   }
@@ -262,6 +254,28 @@ public class PandoException extends RuntimeException {
   /** Returns whether the server has no room for the request now, but may have later. */
   final boolean isRefusal() {
     return reason().equals("QUOTA_EXCEEDED") || retriable();
+  }
+
+  /**
+   * Returns whether the error of a removal shows that the session has no node at that path. A
+   * session needs no permission to remove its own ephemeral node.
+   */
+  final boolean showsNoOwnNode() {
+    return this instanceof PermissionDenied
+        || reason().equals("INVALID_PATH")
+        || reason().equals("TOO_LARGE");
+  }
+
+  /**
+   * Returns the error for an rpc that the program has chosen. A server may not know that rpc, or
+   * not understand its request.
+   */
+  final PandoException ofProgramsRpc() {
+    boolean isAboutRpc =
+        code() == Status.Code.UNIMPLEMENTED || code() == Status.Code.INVALID_ARGUMENT;
+    return this instanceof Unavailable && isAboutRpc
+        ? make(code().name(), code(), failure.message())
+        : this;
   }
 
   /** Returns the error for an unanswered operation. */
@@ -293,9 +307,17 @@ public class PandoException extends RuntimeException {
 
   /** Returns the error of a transaction as its failed operation alone would have given it. */
   final PandoException outsideTransaction() {
+    return without("branch", "failed_operation");
+  }
+
+  /** Returns the error of a transaction that has no operations, and so cannot have written. */
+  final PandoException notApplied() {
+    return without(MAYBE_APPLIED);
+  }
+
+  private PandoException without(String... keys) {
     Map<String, String> metadata = new HashMap<>(metadata());
-    metadata.remove("branch");
-    metadata.remove("failed_operation");
+    List.of(keys).forEach(metadata::remove);
     return make(new Failure(reason(), code(), failure.message(), metadata));
   }
 
@@ -343,7 +365,20 @@ public class PandoException extends RuntimeException {
     }
   }
 
-  /** A condition of {@link Transaction#commitOrFail} is false. */
+  /**
+   * The transaction was applied, but its connection broke, and the data that it read was too large
+   * for the servers to keep. Do not run it again.
+   */
+  public static final class ResponseLost extends PandoException {
+    private ResponseLost(Failure failure) {
+      super(failure);
+    }
+  }
+
+  /**
+   * A lock's guard in {@link Transaction#commit}, or a condition of {@link
+   * Transaction#commitOrFail}, is false.
+   */
   public static final class CompareFailed extends PandoException {
     private CompareFailed(Failure failure) {
       super(failure);

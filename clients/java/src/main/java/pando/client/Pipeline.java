@@ -1,10 +1,10 @@
 package pando.client;
 
 import io.grpc.Channel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import pando.v1.Consistency;
 import pando.v1.PipelineRequest;
 import pando.v1.PipelineResponse;
 import pando.v1.PipelineResult;
@@ -14,7 +14,8 @@ import pando.v1.TreeServiceGrpc;
 
 /**
  * The stream of a session's operations. The first message attaches the session to the server. After
- * that, requests sent to earlier servers no longer take effect. Used by the session's thread only.
+ * that, requests sent to earlier servers no longer take effect. It ends the link if the server owes
+ * results and stays silent. Used by the session's thread only.
  */
 final class Pipeline {
   // Temporary errors: the operation is resent to another server.
@@ -23,15 +24,23 @@ final class Pipeline {
 
   private final Link link;
   private final Lease lease;
+  private final Loop loop;
   private final Backlog backlog;
+  private final SilenceLimit limit;
   private final Stream<PipelineRequest, PipelineResponse> stream;
   private final CompletableFuture<ResponseHeader> attached = new CompletableFuture<>();
   private boolean serving;
+  private int owed; // results, also for operations whose callers have given up
+  private long silentSince; // a time of System.nanoTime; valid while results are owed
+  private Loop.Timer check; // null: none is scheduled
 
-  Pipeline(Channel channel, Link link, Lease lease, Backlog backlog) {
+  Pipeline(
+      Channel channel, Link link, Lease lease, Loop loop, Backlog backlog, SilenceLimit limit) {
     this.link = link;
     this.lease = lease;
+    this.loop = loop;
     this.backlog = backlog;
+    this.limit = limit;
     stream = new Stream<>(channel, TreeServiceGrpc.getPipelineMethod(), this::receive, link::fail);
     stream.send(PipelineRequest.newBuilder().setHeader(lease.header()).build());
   }
@@ -52,6 +61,7 @@ final class Pipeline {
       return;
     }
     for (var operations = backlog.take(); !operations.isEmpty(); operations = backlog.take()) {
+      expect(operations.size());
       stream.send(message(operations));
     }
   }
@@ -59,14 +69,46 @@ final class Pipeline {
   void cancel() {
     serving = false;
     stream.cancel();
+    if (check != null) {
+      check.cancel();
+    }
+  }
+
+  private void expect(int results) {
+    if (owed == 0) {
+      silentSince = System.nanoTime();
+    }
+    owed += results;
+    if (check == null) {
+      checkSilence();
+    }
+  }
+
+  /** Repeats itself while results are owed, which costs less than a timer for each message. */
+  private void checkSilence() {
+    check = null;
+    if (owed == 0) {
+      return;
+    }
+    Duration least = lease.timeout().dividedBy(2);
+    Duration most = limit.of(least);
+    Duration left = most.minusNanos(System.nanoTime() - silentSince);
+    if (left.isPositive()) {
+      // An answer may reset the limit meanwhile.
+      check = loop.schedule(left.compareTo(least) < 0 ? left : least, this::checkSilence);
+    } else {
+      limit.reached();
+      link.fail(
+          PandoException.unavailable(
+              "the server has answered no operation for " + most.toMillis() + " ms"));
+    }
   }
 
   private PipelineRequest message(List<Operation<?>> operations) {
     RequestHeader.Builder header =
-        lease.header().toBuilder().setFirstOutstandingRequestId(backlog.firstOutstanding());
-    if (operations.get(0).linearizable) {
-      header.setConsistency(Consistency.CONSISTENCY_LINEARIZABLE);
-    }
+        lease.header().toBuilder()
+            .setFirstOutstandingRequestId(backlog.firstOutstanding())
+            .setConsistency(operations.get(0).consistency);
     PipelineRequest.Builder request = PipelineRequest.newBuilder().setHeader(header);
     operations.forEach(operation -> request.addOperations(operation.message()));
     return request.build();
@@ -74,6 +116,9 @@ final class Pipeline {
 
   private void receive(PipelineResponse response) {
     if (attached.isDone()) {
+      owed -= response.getResultsCount();
+      silentSince = System.nanoTime();
+      limit.reset();
       link.hold(response.getHeader(), () -> answer(response), lost -> {});
     } else {
       lease.heard(response.getHeader());

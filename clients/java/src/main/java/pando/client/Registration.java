@@ -103,7 +103,8 @@ public final class Registration implements AutoCloseable {
 
   /**
    * Deletes the node, unless it is another client's. It may be called again. If it throws {@link
-   * PandoException.TimedOut}, the deletion continues in the background.
+   * PandoException.TimedOut}, the deletion continues in the background until it is done or the
+   * session has ended.
    */
   @Override
   public void close() {
@@ -234,10 +235,8 @@ public final class Registration implements AutoCloseable {
           PandoException error = thrown == null ? null : PandoException.of(thrown);
           if (error == null || error instanceof PandoException.SessionClosed) {
             removed.complete(null); // the node ends with the session
-          } else if (Lineage.passes(error, true)) {
-            lineage.repeat(error, this::remove);
           } else {
-            removed.completeExceptionally(error);
+            lineage.repeat(error, this::remove);
           }
         });
   }
@@ -251,7 +250,6 @@ public final class Registration implements AutoCloseable {
     Subscription subscription;
 
     private PandoException refusal; // of the watch, until one has started
-    private Loop.Timer again = () -> {};
 
     Keeper(Core core) {
       this.core = core;
@@ -288,7 +286,11 @@ public final class Registration implements AutoCloseable {
 
     @Override
     public void ended(PandoException why) {
-      if (why.isRefusal() && started.isDone()) {
+      if (why instanceof PandoException.PermissionDenied && subscription.begun) {
+        watch(); // The next attempt tells whether another client has the path.
+      } else if (why instanceof PandoException.PermissionDenied) {
+        inTurn(() -> restoreUnwatched(why));
+      } else if (why.isRefusal() && started.isDone()) {
         refusal = why;
         inTurn(this::restore).whenComplete((done, thrown) -> lineage.repeat(why, this::watch));
       } else {
@@ -316,8 +318,25 @@ public final class Registration implements AutoCloseable {
           });
     }
 
+    /**
+     * Makes one attempt after the watch was denied. Either the session is shut out, or the path has
+     * another session's node that it may not read. No event tells when that one is gone.
+     */
+    private CompletableFuture<Void> restoreUnwatched(PandoException denial) {
+      long before = node.created();
+      return restore()
+          .whenComplete((done, thrown) -> {
+            if (thrown != null) {
+              lineage.loop.schedule(Lineage.REFUSED_PAUSE, this::watch);
+            } else if (node.created() == before) {
+              fail(denial); // A session may watch its own node, so it was shut out.
+            } else {
+              watch();
+            }
+          });
+    }
+
     private void restored(PandoException error) {
-      again.cancel();
       if (error == null) {
         if (refusal == null) {
           problem.clear();
@@ -333,9 +352,6 @@ public final class Registration implements AutoCloseable {
         if (!waits) {
           started.completeExceptionally(error);
         }
-        // The node is polled, because a watch omits the events of a node that the session may not
-        // read.
-        again = lineage.loop.schedule(Lineage.REFUSED_PAUSE, () -> inTurn(this::restore));
       } else {
         fail(error);
       }

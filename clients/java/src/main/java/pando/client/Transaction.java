@@ -147,34 +147,82 @@ public final class Transaction {
 
   /**
    * Runs the transaction. If an operation fails, none takes effect, and {@link
-   * PandoException#failedOperation} says which it was. A false condition is no error: see {@code
+   * PandoException#failedOperation} says which it was.
+   *
+   * <p>If the guard of a lock is false and there are no operations after {@link #otherwise}, it
+   * throws {@link PandoException.CompareFailed}. Any other false condition is no error: see {@code
    * getComparedTrue}, or use {@link #commitOrFail}.
    */
   public TransactResponse commit() {
-    return new Tree(tree).transact(request.build());
+    Tree.refuseIfInterrupted();
+    return Tree.await(commitOn(tree.direct()));
   }
 
   /** Is the same as {@link #commit}, without blocking. */
   public CompletableFuture<TransactResponse> commitAsync() {
-    return tree.transact(request.build());
+    return tree.deliver(commitOn(tree.direct()));
   }
 
   /**
-   * Is like {@link #commit}, but throws {@link PandoException.CompareFailed} if a condition, such
-   * as the guard of a lock, is false. The operations after {@link #otherwise} have then been
-   * applied.
+   * Is like {@link #commit}, but throws {@link PandoException.CompareFailed} if any condition is
+   * false. The operations after {@link #otherwise} have then been applied.
    */
   public TransactResponse commitOrFail() {
-    return requireTrue(commit());
+    return requireTrue(new Tree(tree).transact(request.build()));
   }
 
   /** Is the same as {@link #commitOrFail}, without blocking. */
   public CompletableFuture<TransactResponse> commitOrFailAsync() {
-    CompletableFuture<TransactResponse> committed = commitAsync();
-    var checked = new CompletableFuture<TransactResponse>();
-    Loop.forward(committed.thenApply(Transaction::requireTrue), checked);
-    checked.whenComplete((response, thrown) -> committed.cancel(false));
-    return checked;
+    CompletableFuture<TransactResponse> sent = send();
+    return cancelling(sent, sent.thenApply(Transaction::requireTrue));
+  }
+
+  /** Runs the transaction, and takes no false condition for an error. */
+  CompletableFuture<TransactResponse> send() {
+    return tree.transact(request.build());
+  }
+
+  private CompletableFuture<TransactResponse> commitOn(AsyncTree direct) {
+    TransactRequest built = request.build();
+    CompletableFuture<TransactResponse> sent = direct.transact(built);
+    List<Compare> guards = built.getComparesList().stream().filter(Transaction::isGuard).toList();
+    if (guards.isEmpty() || built.getElseOperationsCount() > 0) {
+      return sent;
+    }
+    return cancelling(
+        sent,
+        sent.thenCompose(response -> {
+          if (response.getComparedTrue() || guards.size() == built.getComparesCount()) {
+            return CompletableFuture.completedFuture(requireTrue(response));
+          }
+          // A guard never becomes true again. So if all are true now, another condition was false.
+          return direct
+              .transact(TransactRequest.newBuilder().addAllCompares(guards).build())
+              .handle((alone, thrown) -> {
+                if (thrown != null) {
+                  throw PandoException.of(thrown).notApplied();
+                }
+                requireTrue(alone);
+                return response;
+              });
+        }));
+  }
+
+  /** Returns a future that completes like {@code outcome}. Cancelling it cancels {@code sent}. */
+  private static CompletableFuture<TransactResponse> cancelling(
+      CompletableFuture<?> sent, CompletableFuture<TransactResponse> outcome) {
+    var given = new CompletableFuture<TransactResponse>();
+    Loop.forward(outcome, given);
+    given.whenComplete((response, thrown) -> sent.cancel(false));
+    return given;
+  }
+
+  /** Returns whether the condition has the form that {@link HeldLock#guard} gives it. */
+  private static boolean isGuard(Compare condition) {
+    String path = condition.getPath();
+    return condition.getSubject() == CompareSubject.COMPARE_SUBJECT_CREATE_REVISION
+        && condition.getRelation() == CompareRelation.COMPARE_RELATION_EQUAL
+        && path.startsWith("session-", path.lastIndexOf('/') + 1);
   }
 
   private static TransactResponse requireTrue(TransactResponse response) {

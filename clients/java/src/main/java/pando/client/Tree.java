@@ -43,6 +43,9 @@ import pando.v1.WatchTarget;
  * thread that is already interrupted sends nothing. Thread-safe.
  */
 public class Tree {
+  // The largest page that a server gives.
+  private static final int PAGE_SIZE_MAX = 10_000;
+
   private final AsyncTree async;
   private final AsyncTree direct;
 
@@ -156,13 +159,37 @@ public class Tree {
     return delete(DeleteRequest.newBuilder().setPath(path).build());
   }
 
-  /** Returns all children, ordered by name. */
+  /** Returns all children as of one revision, ordered by name. */
   public final List<ListEntry> children(String path) {
     return children(ListRequest.newBuilder().setPath(path).build());
   }
 
-  /** Returns all children, ordered by name. Reads them page by page. */
+  /**
+   * Returns all children as of one revision, ordered by name. It reads pages of up to 10,000 by
+   * default. If the server forgets that revision between two pages, it begins again, until the
+   * call's time is up.
+   */
   public final List<ListEntry> children(ListRequest request) {
+    ListRequest first =
+        request.getPageSize() == 0
+            ? request.toBuilder().setPageSize(PAGE_SIZE_MAX).build()
+            : request;
+    long beganAt = System.nanoTime();
+    while (true) {
+      try {
+        return pages(first);
+      } catch (PandoException.Compacted forgotten) {
+        if (!first.getPageToken().isEmpty()) {
+          throw forgotten; // The program has the earlier pages.
+        }
+        if (System.nanoTime() - beganAt > async.timeout.toNanos()) {
+          throw PandoException.timedOut(async.timeout, ": " + forgotten.getMessage());
+        }
+      }
+    }
+  }
+
+  private List<ListEntry> pages(ListRequest request) {
     List<ListEntry> entries = new ArrayList<>();
     ListResponse page = list(request);
     entries.addAll(page.getEntriesList());

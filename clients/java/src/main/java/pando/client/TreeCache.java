@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import pando.v1.GetRequest;
 import pando.v1.WalkEntry;
 import pando.v1.WatchEvent;
 
@@ -16,7 +15,8 @@ import pando.v1.WatchEvent;
  * shows half of a transaction. When a call of the session returns, the copy has the changes that
  * precede its response. After COMPACTED, a lost session, or a refusal or denial of its watch, the
  * cache reads the subtree again and reports the differences. Nodes that the session may not read
- * are left out. Thread-safe.
+ * are left out: a node that an ACL hides is reported as deleted. If that is the top node, the cache
+ * is denied. Thread-safe.
  */
 public final class TreeCache implements AutoCloseable {
   final String root;
@@ -179,8 +179,6 @@ public final class TreeCache implements AutoCloseable {
   private final class Follower implements Subscription.Receiver {
     final Core core;
     final Subscription subscription = Subscription.of(Watch.subtree(root), true, this);
-    // The new state, which is held back until the top node is known not to be unreadable.
-    private TreeSnapshot loaded;
 
     Follower(Core core) {
       this.core = core;
@@ -188,30 +186,21 @@ public final class TreeCache implements AutoCloseable {
 
     @Override
     public void started(List<WalkEntry> initial, long revision) {
-      loaded = new TreeSnapshot(initial, revision);
-      if (loaded.get(root).isPresent()) {
-        show();
-        return;
+      var loaded = new TreeSnapshot(initial, revision);
+      synchronized (lock) {
+        List<TreeChange> changes = listeners.isEmpty() ? List.of() : loaded.changesSince(tree);
+        tree = loaded;
+        shared = false;
+        listeners.forEach(listener -> listener.put(changes));
       }
-      // A watch omits both a missing node and an unreadable one, so a read tells them apart.
-      core.tree()
-          .get(GetRequest.newBuilder().setPath(root).setWithoutData(true).build())
-          .whenComplete((node, thrown) -> {
-            if (thrown != null && !(thrown instanceof PandoException.NoNode)) {
-              ended(PandoException.of(thrown));
-            } else if (follower == this) {
-              show();
-            }
-          });
+      problem.clear();
+      source = core;
+      started.complete(TreeCache.this);
     }
 
     @Override
     public void events(List<WatchEvent> events) {
       List<TreeChange> changes = new ArrayList<>();
-      if (loaded != null) {
-        events.forEach(event -> loaded.apply(event, changes));
-        return;
-      }
       synchronized (lock) {
         tree = shared ? new TreeSnapshot(tree) : tree;
         shared = false;
@@ -222,26 +211,18 @@ public final class TreeCache implements AutoCloseable {
 
     @Override
     public void ended(PandoException why) {
-      if (follower == this && Lineage.passes(why, started.isDone())) {
-        dismissFollower();
+      if (follower != this) {
+        return;
+      }
+      dismissFollower();
+      if (why instanceof PandoException.PermissionDenied && subscription.begun) {
+        load(); // If the hidden node is below the top, a new watch works without it.
+      } else if (Lineage.passes(why, started.isDone())) {
         problem.retries(why);
         lineage.repeat(why, TreeCache.this::load);
-      } else if (follower == this) {
+      } else {
         stop(why);
       }
-    }
-
-    private void show() {
-      synchronized (lock) {
-        List<TreeChange> changes = listeners.isEmpty() ? List.of() : loaded.changesSince(tree);
-        tree = loaded;
-        shared = false;
-        listeners.forEach(listener -> listener.put(changes));
-      }
-      loaded = null;
-      problem.clear();
-      source = core;
-      started.complete(TreeCache.this);
     }
   }
 }

@@ -11,7 +11,9 @@ import pando.v1.WatchTarget;
 
 /**
  * The events of some targets, each exactly once, in order and without gaps. It ends with {@link
- * PandoException.Compacted} if changes it needs have been discarded, and when the session ends.
+ * PandoException.Compacted} if changes it needs have been discarded, with {@link
+ * PandoException.PermissionDenied} if an ACL hides a node that it follows, and when the session
+ * ends.
  */
 public final class Watch extends Feed<WatchEvent> implements AutoCloseable {
   private final Core core;

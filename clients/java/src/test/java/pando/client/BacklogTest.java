@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import pando.v1.Consistency;
 import pando.v1.PipelineOperation;
 import pando.v1.SetRequest;
 
@@ -21,7 +22,7 @@ class BacklogTest {
     return new Operation<>(
         PipelineOperation.newBuilder().setSet(request).build(),
         true,
-        linearizable,
+        linearizable ? Consistency.CONSISTENCY_LINEARIZABLE : Consistency.CONSISTENCY_UNSPECIFIED,
         Duration.ofSeconds(1),
         (result, header) -> true);
   }

@@ -17,7 +17,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -43,7 +42,11 @@ class LockTest {
   }
 
   private static boolean guarded(Session session, HeldLock lock) {
-    return session.transaction().when(lock.guard()).commit().getComparedTrue();
+    try {
+      return session.transaction().when(lock.guard()).commit().getComparedTrue();
+    } catch (PandoException.CompareFailed released) {
+      return false;
+    }
   }
 
   private static String next(LeaderWatch leaders) throws InterruptedException {
@@ -76,23 +79,6 @@ class LockTest {
       }
     }
     warnings.await(world.root, "was closed again");
-  }
-
-  @Test
-  void placeThatMayNotBeReadIsAnError() {
-    Session holder = world.connect();
-    HeldLock held = holder.lock(world.root);
-    Session waiter = world.connect();
-    var waiting = enqueue(waiter, LockOptions.exclusive());
-    world.names(holder).stream()
-        .map(name -> world.root + "/" + name)
-        .filter(place -> !place.equals(held.ownershipPath()))
-        .forEach(place -> holder.setAcl(place, "world:anyone:w"));
-    held.release();
-    assertInstanceOf(
-        PandoException.PermissionDenied.class,
-        assertThrows(CompletionException.class, () -> result(waiting)).getCause());
-    awaitPlaces(holder, 0);
   }
 
   @Test

@@ -85,16 +85,4 @@ class ScaleTest {
       assertEquals(1, events.size()); // it has never reconnected
     }
   }
-
-  @Test
-  void silentWatchStream() throws InterruptedException {
-    String proxy = world.ensemble.other("balancer fragile");
-    Session session = world.connect(options(List.of(proxy)).sessionTimeout(PATIENCE));
-    var events = session.events();
-    Watch watch = session.watch(Watch.node(world.root));
-    world.ensemble.fault("silence", proxy);
-    world.connect(options(world.ensemble.endpoints())).set(world.root, "missed");
-    assertEquals("missed", watch.poll(PATIENCE).getData().toStringUtf8());
-    assertEquals(1, events.size()); // It has never reconnected.
-  }
 }

@@ -70,12 +70,8 @@ class SharingTest {
           var error = assertThrows(IllegalArgumentException.class, () -> Options.builder(list));
           assertTrue(error.getMessage().contains(says), error::toString);
         });
-    String old = world.ensemble.other("balancer rootless") + world.root;
-    var refused = assertThrows(PandoException.class, () -> world.connect(old));
-    assertEquals("UNIMPLEMENTED", refused.reason());
-    assertTrue(refused.getMessage().contains("upgrade the servers"), refused::toString);
     String good = world.ensemble.endpoints().get(0);
-    world.connect(old, good + world.root).create("/a", "");
+    world.connect(good + world.root).create("/a", "");
     assertEquals(List.of("a"), world.names(world.connect(good + "/")));
   }
 
