@@ -19,7 +19,7 @@ Backlog::Operations Backlog::Take() {
     if (!operation->ended) {  // else its caller has given up
       bytes += operation->message.ByteSizeLong();
       if (!taken.empty() &&
-          (bytes > kMessageBytesMax || operation->linearizable != taken.front()->linearizable)) {
+          (bytes > kMessageBytesMax || operation->consistency != taken.front()->consistency)) {
         break;
       }
       operation->sent = true;

@@ -1,6 +1,9 @@
 // Also has the methods of Session that use the Pipeline.
 #include "calls.h"
 
+#include <algorithm>
+#include <chrono>
+#include <string_view>
 #include <utility>
 
 #include "core.h"
@@ -11,6 +14,9 @@
 
 namespace pando::client {
 namespace {
+
+// The largest page of children that a server returns.
+constexpr int kChildrenPageSize = 10'000;
 
 // The fields of a method's request and response in the messages of a Pipeline.
 template <class Request, class Response>
@@ -44,9 +50,10 @@ void Ask(Core* core, const Method<Request, Response>& method, Request request,
          Callback<Response> done, const CallOptions& options) {
   auto operation = std::make_shared<Operation>();
   operation->is_write = method.is_write;
-  operation->linearizable =
-      !method.is_write &&
-      (options.linearizable || request.header().consistency() == v1::CONSISTENCY_LINEARIZABLE);
+  if (!method.is_write) {
+    operation->consistency =
+        options.linearizable ? v1::CONSISTENCY_LINEARIZABLE : request.header().consistency();
+  }
   operation->timeout = core->TimeoutOf(options.timeout);
   request.clear_header();
   *(operation->message.*method.request)() = std::move(request);
@@ -84,6 +91,48 @@ void AskForProgram(Core* original, const Method<Request, Response>& method, Requ
                   });
 }
 
+// Returns true for a compare of the form that Held::Guard returns.
+bool IsGuard(const v1::Compare& compare) {
+  const std::string_view path = compare.path();
+  return compare.subject() == v1::COMPARE_SUBJECT_CREATE_REVISION &&
+         compare.relation() == v1::COMPARE_RELATION_EQUAL && compare.number() > 0 &&
+         path.substr(path.rfind('/') + 1).starts_with("session-");
+}
+
+// Runs a transaction, and fails it with kCompareFailed if a guard is false and it has no else
+// branch.
+void AskGuarded(Core* core, v1::TransactRequest request, Callback<v1::TransactResponse> done,
+                const CallOptions& options) {
+  if (!request.else_operations().empty() || std::ranges::none_of(request.compares(), IsGuard)) {
+    return Ask(core, kTransact, std::move(request), std::move(done), options);
+  }
+  v1::TransactRequest guards;
+  for (const v1::Compare& compare : request.compares()) {
+    if (IsGuard(compare)) *guards.add_compares() = compare;
+  }
+  const bool has_only_guards = guards.compares_size() == request.compares_size();
+  Callback<v1::TransactResponse> answered =
+      [core, has_only_guards, guards = std::move(guards), done = std::move(done),
+       deadline = Loop::Clock::now() + core->TimeoutOf(options.timeout)](
+          absl::StatusOr<v1::TransactResponse> response) mutable {
+        if (!response.ok() || response->compared_true()) return done(std::move(response));
+        if (has_only_guards) return done(CompareFailed());
+        // The response does not say which compare was false. A guard never becomes true again, so
+        // one that is true afterwards was true in the transaction.
+        Callback<v1::TransactResponse> checked =
+            [response = std::move(response),
+             done = std::move(done)](const absl::StatusOr<v1::TransactResponse>& check) mutable {
+              if (!check.ok()) return done(WithoutMetadata(check.status(), {"maybe_applied"}));
+              if (!check->compared_true()) return done(CompareFailed());
+              done(std::move(response));
+            };
+        const auto left =
+            std::chrono::ceil<std::chrono::milliseconds>(deadline - Loop::Clock::now());
+        Ask(core, kTransact, std::move(guards), std::move(checked), {.timeout = left});
+      };
+  Ask(core, kTransact, std::move(request), std::move(answered), options);
+}
+
 }  // namespace
 
 void SubmitStat(Core* core, const std::string& path, Callback<v1::GetResponse> done,
@@ -101,11 +150,11 @@ void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::Transa
 }
 
 void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCall::Done done,
-              const CallOptions& options) {
+              const CallOptions& options, ConvertFailure convert) {
   const auto kind = call->waits() ? RepeatedCall::Kind::kQueued : RepeatedCall::Kind::kPlain;
-  const auto try_once = [call = std::move(call), linearizable = options.linearizable](
+  const auto try_once = [call = std::move(call), linearizable = options.linearizable, convert](
                             Link* link, Loop::Clock::time_point deadline, Tried tried) {
-    return TryUnary(call, linearizable, link, deadline, std::move(tried));
+    return TryUnary(call, linearizable, link, deadline, std::move(tried), convert);
   };
   core->Run(std::make_shared<RepeatedCall>(core->TimeoutOf(options.timeout), try_once,
                                            std::move(done), kind));
@@ -177,7 +226,11 @@ void Session::AsyncSetAcl(v1::SetAclRequest request, Callback<v1::SetAclResponse
 void Session::AsyncTransact(v1::TransactRequest request, Callback<v1::TransactResponse> done,
                             CallOptions options) {
   AddDefaultAcl(*core_, &request);
-  AskForProgram(core_.get(), kTransact, std::move(request), std::move(done), options);
+  StartForProgram(core_.get(), std::move(done), options,
+                  [request = std::move(request)](Core* core, Callback<v1::TransactResponse> deliver,
+                                                 const CallOptions& left) mutable {
+                    AskGuarded(core, std::move(request), std::move(deliver), left);
+                  });
 }
 
 void Session::AsyncSync(Callback<v1::SyncResponse> done, CallOptions options) {
@@ -213,15 +266,25 @@ absl::StatusOr<v1::ListResponse> Session::List(v1::ListRequest request, CallOpti
 
 absl::StatusOr<std::vector<v1::ListEntry>> Session::Children(v1::ListRequest request,
                                                              CallOptions options) {
+  if (request.page_size() == 0) request.set_page_size(kChildrenPageSize);
+  const bool is_whole_list = request.page_token().empty();
+  const std::chrono::milliseconds timeout = core_->TimeoutOf(options.timeout);
+  const Loop::Clock::time_point deadline = Loop::Clock::now() + timeout;
   std::vector<v1::ListEntry> children;
-  do {
+  for (;;) {
     absl::StatusOr<v1::ListResponse> page = List(request, options);
+    if (is_whole_list && ReasonOf(page.status()) == Reason::kCompacted) {
+      if (Loop::Clock::now() >= deadline) return TimedOut(timeout, page.status());
+      children.clear();
+      request.clear_page_token();
+      continue;
+    }
     if (!page.ok()) return page.status();
     std::move(page->mutable_entries()->begin(), page->mutable_entries()->end(),
               std::back_inserter(children));
+    if (page->next_page_token().empty()) return children;
     request.set_page_token(page->next_page_token());
-  } while (!request.page_token().empty());
-  return children;
+  }
 }
 
 absl::StatusOr<v1::GetAclResponse> Session::GetAcl(v1::GetAclRequest request, CallOptions options) {
@@ -242,10 +305,13 @@ absl::StatusOr<v1::TransactResponse> Session::Transact(v1::TransactRequest reque
 
 absl::StatusOr<v1::TransactResponse> Session::TransactOrFail(v1::TransactRequest request,
                                                              CallOptions options) {
-  absl::StatusOr<v1::TransactResponse> response = Transact(std::move(request), options);
+  AddDefaultAcl(*core_, &request);
+  absl::StatusOr<v1::TransactResponse> response =
+      Await<v1::TransactResponse>([&](Callback<v1::TransactResponse> done) {
+        AskForProgram(core_.get(), kTransact, std::move(request), std::move(done), options);
+      });
   if (!response.ok() || response->compared_true()) return response;
-  return MakeError(Reason::kCompareFailed, absl::StatusCode::kFailedPrecondition,
-                   "a compare of the transaction is false");
+  return CompareFailed();
 }
 
 absl::StatusOr<v1::SyncResponse> Session::Sync(CallOptions options) {

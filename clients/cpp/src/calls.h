@@ -14,6 +14,7 @@
 #include "pando/v1/tree.pb.h"
 #include "repeated_call.h"
 #include "subscription.h"
+#include "tries.h"
 
 namespace pando::client {
 
@@ -55,7 +56,7 @@ void SubmitTransact(Core* core, v1::TransactRequest request, Callback<v1::Transa
                     const CallOptions& options);
 
 void RunUnary(Core* core, std::shared_ptr<internal::UnaryCall> call, RepeatedCall::Done done,
-              const CallOptions& options);
+              const CallOptions& options, ConvertFailure convert = CallFailure);
 // Calls `done` once the watch has started, before its first events.
 void StartWatch(Core* core, std::shared_ptr<Subscription> watch, std::chrono::milliseconds timeout,
                 RepeatedCall::Done done);

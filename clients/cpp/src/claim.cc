@@ -33,10 +33,20 @@ bool IsPlaceOfSession(const std::string& path) {
 }
 
 // Converts a server's answer to Lock or Campaign. Only a TIMEOUT that is not retriable says that
-// others hold the lock. After any other TIMEOUT, the call is repeated.
+// others hold the lock. Any other TIMEOUT, and an error of the server's own reads, says nothing
+// about the lock, so the call is repeated.
 absl::Status AnswerToWait(const absl::Status& status) {
-  if (ReasonOf(status) != Reason::kTimeout) return status;
-  return IsRetriable(status) ? NoServer(std::string{status.message()}) : AsLockBusy(status);
+  const Reason reason = ReasonOf(status);
+  if (reason == Reason::kTimeout && !IsRetriable(status)) return AsLockBusy(status);
+  const bool is_repeated =
+      reason == Reason::kTimeout || reason == Reason::kCompacted || reason == Reason::kSessionMoved;
+  return is_repeated ? NoServer(std::string{status.message()}) : status;
+}
+
+// Returns true if a server has refused a call for its credentials or its arguments.
+bool IsRefusal(const absl::Status& status) {
+  const Reason reason = ReasonOf(status);
+  return IsDenial(status) || reason == Reason::kInvalidArgument || reason == Reason::kTooLarge;
 }
 
 // Turns a timeout of the client's own clock into kNoServer, so that it does not look like a lock
@@ -119,6 +129,7 @@ void Claim::Wait() {
   if (!options_.per_session) id_ = core_->NewClaimId();
   InheritPlace();
   ownership_path_.clear();
+  attempts_count_ = 0;
   if (!mode_) return Wait(&v1::ElectionService::Stub::PrepareAsyncCampaign, v1::CampaignRequest());
   v1::LockRequest request;
   if (mode_->shared) request.set_mode(v1::LOCK_MODE_SHARED);
@@ -134,15 +145,17 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
   request.set_name(name_);
   request.set_data(options_.data);
   request.set_claim_id(id_);
+  request.set_keep_place(true);
   const auto time_left = [deadline = deadline_] {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(*deadline - Loop::Clock::now());
     return std::max(left, std::chrono::milliseconds(0));
   };
   const auto place = std::make_shared<Response>();
   // The server measures the wait, so that a lock that is free is granted even with a timeout of 0.
-  auto try_once = [method, request, place, time_left, limited = deadline_.has_value()](
+  auto try_once = [self = shared_from_this(), method, request, place, time_left](
                       Link* link, Loop::Clock::time_point, Tried tried) mutable {
-    if (limited) request.set_wait_timeout_ms(time_left().count());
+    ++self->attempts_count_;
+    if (self->deadline_) request.set_wait_timeout_ms(time_left().count());
     const auto call =
         std::make_shared<internal::UnaryCallOf<Stub, Request, Response>>(method, request);
     return TryUnary(call, /*linearizable=*/false, link, std::nullopt,
@@ -155,12 +168,13 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
     if (self->stopped_) return;
     if (status.ok()) return self->Granted(place->ownership_path(), place->fencing_token());
     if (ReasonOf(status) == Reason::kNoNode) return self->Wait();
-    self->was_denied_entry_ = IsDenial(status);
+    self->was_refused_entry_ = self->attempts_count_ == 1 && IsRefusal(status);
     self->Fail(ErrorOfWait(status, self->core_->Problem()));
   };
   const auto call = std::make_shared<RepeatedCall>(
       deadline_ ? time_left() + core_->TimeoutOf(std::nullopt) : RepeatedCall::kEndless,
       std::move(try_once), done, RepeatedCall::Kind::kQueued);
+  call->RenewAttempts();
   wait_ = call;
   core_->Run(call);
 }
@@ -203,8 +217,6 @@ void Claim::Watch() {
                    [this, is_current, watch = watch_](const absl::Status& status) {
                      if (!is_current()) return;
                      if (ReasonOf(status) == Reason::kPermissionDenied) return Fail(status);
-                     // An empty initial state does not prove a deletion: the node may just be
-                     // unreadable.
                      if (!status.ok() || watch->initial.empty()) return Poll();
                      if (watch->initial.front().stat().create_revision() != fencing_token_)
                        return Gone();
@@ -222,11 +234,6 @@ void Claim::Poll() {
       return self->Gone();
     }
     if (self->core_->has_ended()) return self->Fail(self->core_->end());
-    // An unreadable node fails only the acquisition. A lock that is held is not lost to a new ACL.
-    if (ReasonOf(node.status()) == Reason::kPermissionDenied && !self->was_held_ &&
-        !self->options_.allow_unreadable) {
-      return self->Fail(node.status());
-    }
     self->Confirmed();
     self->core_->After(kPollInterval, [self] { self->Watch(); });
   };
@@ -290,8 +297,9 @@ void Claim::MakeWay(Core::Done done) {
   Leave([this, self = shared_from_this(), done = std::move(done)](const absl::Status& status) {
     // A claim that was never let into the queue has no place to leave. Repeating its request would
     // add one more endless retry for each attempt of a client that has no access.
-    const bool may_have_place = !was_denied_entry_ || has_inherited_place_;
-    if (!IsDenial(status) || !may_have_place) {
+    const bool may_have_place =
+        (!was_refused_entry_ || has_inherited_place_) && ReasonOf(status) != Reason::kInvalidPath;
+    if (status.ok() || core_->has_ended() || !may_have_place) {
       const auto leaving = core_->leaving_claims().find(name_);
       if (leaving != core_->leaving_claims().end() && leaving->second.lock() == self) {
         core_->leaving_claims().erase(leaving);
@@ -342,7 +350,8 @@ void Claim::Leave(internal::UnaryMethod<Stub, Request, Response> method, Core::D
         if (status.ok()) self->has_left_ = true;
         done(status);
       },
-      {.timeout = kTimeoutMax});
+      // An attempt is given up early, because a proxy may have sent it to a silent server.
+      {.timeout = std::min(core_->timeout() / 2, RepeatedCall::kAttemptMax)});
 }
 
 }  // namespace pando::client

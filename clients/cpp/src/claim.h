@@ -38,8 +38,8 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Waits until it is held. After an error, the place is given up in the background. Call once.
   // `on_successor`: if the session is lost, waits for the next one and uses that.
   absl::Status Acquire(bool on_successor);
-  // Gives up the place, and waits for the answer. If the servers deny the request, it is repeated
-  // in the background.
+  // Gives up the place, and waits for the answer. After an error, the request is repeated in the
+  // background.
   absl::Status Release();
   void ReleaseAsync();
 
@@ -70,10 +70,8 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Ends the wait, or reports the loss.
   void Fail(const absl::Status& why);
   void SignalLoss();
-  // Leaves the queue, and passes the first answer to `done`. A server denies the request while it
-  // refuses the session's password; a server of version 0.3.0 or older also does while the session
-  // has no access to the namespace. The session's heartbeats would keep the place alive, so a
-  // denied request is repeated until the session ends.
+  // Leaves the queue, and passes the first answer to `done`. The session's heartbeats would keep
+  // the place alive, so the request is repeated until it succeeds or the session ends.
   void MakeWay(Core::Done done = nullptr);
   // With per_session, all claims of a name share one place. This takes the place over from an
   // earlier claim that is still trying to leave it. Otherwise that claim's next attempt would
@@ -97,8 +95,9 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   std::shared_ptr<Subscription> watch_;
   bool was_held_ = false;
   bool stopped_ = false;
-  bool has_left_ = false;  // a server has confirmed it, or a later claim has inherited the place
-  bool was_denied_entry_ = false;
+  bool has_left_ = false;   // a server has confirmed it, or a later claim has inherited the place
+  int attempts_count_ = 0;  // of Lock or Campaign with id_
+  bool was_refused_entry_ = false;  // a server has refused the only attempt
   bool has_inherited_place_ = false;
   bool is_repeat_scheduled_ = false;  // a repetition of MakeWay is pending
   Outcome acquired_;

@@ -179,7 +179,7 @@ void Core::Connect(milliseconds pause, Search::Using credentials) {
     lease_.set_identities(used.identities);
     if (!channel.ok()) return Ended(channel.status());
     attempt_ = std::make_shared<Link>(
-        *channel, loop_, &lease_, &backlog_, &watches_,
+        *channel, loop_, &lease_, &backlog_, &watches_, &pipeline_silence_,
         Link::Handlers{.attached = [this] { Attached(); },
                        .ended = [this](const absl::Status& why) { Ended(why); },
                        .denied = [this] { OnDenied(); }});
@@ -353,9 +353,6 @@ void Core::Ended(const absl::Status& why) {
          absl::StrCat(": ", endpoints.current().Text(), ": ", cause.message()));
   }
   const milliseconds pause = endpoints.MoveToNext(cause, !served && search_.HasTimedOut());
-  const bool all_are_old =
-      endpoints.CountFailures(Reason::kUnimplemented) == endpoints.all().size();
-  if (all_are_old && !is_open() && !lease_.root().empty()) return Finish(why);
   if (pause.count() > 0) FollowRestore();
   Connect(may_be_renewed ? search_.PauseAfterDenial() : pause);
 }

@@ -35,6 +35,7 @@
 #include "repeated_call.h"
 #include "search.h"
 #include "session_events.h"
+#include "silence_limit.h"
 #include "subscription.h"
 #include "succession.h"
 #include "threads.h"
@@ -168,6 +169,7 @@ class Core final : public std::enable_shared_from_this<Core> {
   SessionEvents events_;
   Backlog backlog_;
   Watches watches_;
+  SilenceLimit pipeline_silence_;  // outlives the links, because reaching it ends one
   Search search_;
   Lease lease_;
   Succession succession_;

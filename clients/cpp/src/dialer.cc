@@ -77,9 +77,6 @@ Dialer::Dialed Dialer::Dial(const Address& address, std::chrono::milliseconds ti
       return channel;
     case grpc::StatusCode::DEADLINE_EXCEEDED:
       return Silent(timeout);
-    case grpc::StatusCode::UNIMPLEMENTED:
-      return MakeError(Reason::kUnimplemented, absl::StatusCode::kUnimplemented,
-                       "this server is too old for a root: upgrade the servers first");
     default:
       return CallFailure(status);
   }
@@ -108,7 +105,9 @@ absl::Status Dialer::CheckIdentitiesOn(const std::shared_ptr<grpc::Channel>& cha
   v1::WhoAmIResponse response;
   const grpc::Status status =
       v1::TreeService::Stub(channel).WhoAmI(&context, v1::WhoAmIRequest(), &response);
-  if (status.error_code() != grpc::StatusCode::UNAUTHENTICATED) return absl::OkStatus();
+  if (status.ok() || ReasonOf(CallFailure(status)) != Reason::kUnauthenticated) {
+    return absl::OkStatus();
+  }
   return MakeError(Reason::kUnauthenticated, absl::StatusCode::kUnauthenticated,
                    absl::StrCat("the server refuses the new identities: ", status.error_message()));
 }

@@ -3,6 +3,7 @@
 #include <optional>
 
 #include "absl/strings/cord.h"
+#include "absl/strings/match.h"
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "pando/internal/v1/error.pb.h"
@@ -118,6 +119,15 @@ absl::Status Silent(std::chrono::milliseconds timeout) {
   return NoServer("took the connection, and did not answer within " + Text(timeout));
 }
 
+absl::Status FellSilent(std::chrono::milliseconds limit) {
+  return NoServer("a call has been without an answer for " + Text(limit));
+}
+
+absl::Status CompareFailed() {
+  return MakeError(Reason::kCompareFailed, absl::StatusCode::kFailedPrecondition,
+                   "a compare of the transaction is false");
+}
+
 absl::Status Lost(const std::string& message) {
   return MakeError(Reason::kSessionExpired, absl::StatusCode::kFailedPrecondition, message);
 }
@@ -166,17 +176,21 @@ absl::Status CallFailure(const grpc::Status& status) {
       }
     }
   }
-  switch (status.error_code()) {
-    case grpc::StatusCode::UNIMPLEMENTED:
-      return MakeError(Reason::kUnimplemented, code, status.error_message());
-    case grpc::StatusCode::INVALID_ARGUMENT:
-      return MakeError(Reason::kInvalidArgument, code, status.error_message());
-    case grpc::StatusCode::RESOURCE_EXHAUSTED:
-      // gRPC itself refuses a message over its limit, and would refuse it again.
-      return MakeError(Reason::kTooLarge, code, status.error_message());
-    default:
-      return NoServer(status.error_message());
+  // gRPC itself refuses a message over its limit, and would refuse it again. Only the text tells
+  // that from the refusal of a proxy that limits the rate of calls.
+  const std::string message = status.error_message();
+  if (code == absl::StatusCode::kResourceExhausted && absl::StrContains(message, "larger than")) {
+    return MakeError(Reason::kTooLarge, code, message);
   }
+  if (code != absl::StatusCode::kUnimplemented) return NoServer(message);
+  return NoServer(
+      absl::StrCat("the call did not reach a Pando server", message.empty() ? "" : ": ", message));
+}
+
+absl::Status GenericCallFailure(const grpc::Status& status) {
+  if (status.error_code() != grpc::StatusCode::UNIMPLEMENTED) return CallFailure(status);
+  return MakeError(Reason::kUnimplemented, absl::StatusCode::kUnimplemented,
+                   status.error_message());
 }
 
 absl::Status StreamError(const absl::Status& why) {
@@ -206,7 +220,6 @@ bool IsFinal(const absl::Status& error) {
     case Reason::kNoServer:
     case Reason::kWrongCluster:
     case Reason::kSessionMoved:
-    case Reason::kUnimplemented:
       return false;
     default:
       return !IsRetriable(error);

@@ -23,6 +23,9 @@ absl::Status MakeError(Reason reason, absl::StatusCode code, const std::string& 
 absl::Status NoServer(const std::string& message);
 // The error of an attempt to connect that has taken `timeout`.
 absl::Status Silent(std::chrono::milliseconds timeout);
+// The error of a stream that has reached its SilenceLimit.
+absl::Status FellSilent(std::chrono::milliseconds limit);
+absl::Status CompareFailed();
 absl::Status Lost(const std::string& message);
 absl::Status Closed();
 absl::Status Cancelled();
@@ -33,9 +36,12 @@ absl::Status TimedOut(std::chrono::milliseconds timeout, const absl::Status& las
 
 // Converts the error of one operation of a Pipeline.
 absl::Status OperationFailure(const v1::OperationError& error);
-// Converts the error of a call: the server's error, or kNoServer if there is none.
+// Converts the error of a call: the server's error, or kNoServer if there is none. A status without
+// Pando's ErrorInfo is that of a proxy or of the transport, whatever its code.
 // REQUIRES: !status.ok().
 absl::Status CallFailure(const grpc::Status& status);
+// The same for an rpc that the program has chosen, and that a server may really lack.
+absl::Status GenericCallFailure(const grpc::Status& status);
 
 // Returns why a stream has ended. A server that shuts down ends its streams with OK.
 absl::Status StreamError(const absl::Status& why);

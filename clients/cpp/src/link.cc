@@ -5,19 +5,20 @@
 
 namespace pando::client {
 Link::Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
-           Watches* watches, Handlers handlers)
+           Watches* watches, SilenceLimit* pipeline_silence, Handlers handlers)
     : channel_(std::move(channel)),
       loop_(loop),
       lease_(lease),
       backlog_(backlog),
       watches_(watches),
+      pipeline_silence_(pipeline_silence),
       handlers_(std::move(handlers)) {}
 
 Link::~Link() = default;
 
 void Link::Attach() {
   pipeline_.emplace(
-      channel_, loop_, lease_, backlog_,
+      channel_, loop_, lease_, backlog_, pipeline_silence_,
       Pipeline::Handlers{.attached = [this] { handlers_.attached(); },
                          .response =
                              [this](v1::PipelineResponse response) {
@@ -39,7 +40,6 @@ void Link::Attach() {
 void Link::Serve() {
   serving_ = true;
   if (lease_->id() == 0) return Wake();
-  silence_max_ = std::max<Loop::Clock::duration>(silence_max_, lease_->timeout() / 2);
   beat_.emplace(channel_, loop_, lease_, [this](absl::Status why) { Fail(StreamError(why)); });
   SendWatches();
   pipeline_->Serve();
@@ -75,6 +75,8 @@ void Link::SendWatches() {
     watch_ = std::make_shared<WatchStream>(
         loop_, WatchStream::Handlers{.message =
                                          [this](v1::WatchManyResponse message) {
+                                           if (std::exchange(watch_answered_, true))
+                                             watch_silence_.Reset();
                                            LimitSilence();
                                            // A read after an event sees its change, on any server.
                                            lease_->OnResponseHeader(message.header());
@@ -86,7 +88,7 @@ void Link::SendWatches() {
                                          },
                                      .end = [this](absl::Status why) { WatchEnded(why); },
                                      .writable = [this] { SendWatches(); }});
-    watch_greeted_ = false;
+    watch_greeted_ = watch_answered_ = false;
     LimitSilence();
     lease_->Sign(watch_->context());
     watch_->Start(
@@ -100,8 +102,9 @@ void Link::SendWatches() {
 }
 
 void Link::LimitSilence() {
-  silence_ = loop_->After(silence_max_, [this] {
-    silence_max_ *= 2;
+  const auto base = std::max(kWatchSilenceBase, lease_->timeout() / 2);
+  silence_ = loop_->After(watch_silence_.Of(base), [this] {
+    watch_silence_.Double();
     ReopenWatch();
   });
 }
@@ -119,12 +122,7 @@ void Link::ReopenWatch() {
 void Link::WatchEnded(const absl::Status& why) {
   silence_.Cancel();
   if (ShouldReopen(why)) return ReopenWatch();
-  if (ReasonOf(why) != Reason::kUnimplemented) return Fail(StreamError(why));
-  watch_ = nullptr;
-  watches_->End(
-      MakeError(Reason::kUnimplemented, why.code(),
-                "this server is too old for this client's watches: upgrade the servers first"));
-  Release();
+  Fail(StreamError(why));
 }
 
 void Link::Hold(const v1::ResponseHeader& header, Loop::Task callback) {

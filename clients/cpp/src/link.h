@@ -22,6 +22,7 @@
 #include "loop.h"
 #include "pando/v1/tree.grpc.pb.h"
 #include "pipeline.h"
+#include "silence_limit.h"
 #include "stream.h"
 #include "watches.h"
 
@@ -36,7 +37,7 @@ class Link final {
   };
 
   Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
-       Watches* watches, Handlers handlers);
+       Watches* watches, SilenceLimit* pipeline_silence, Handlers handlers);
   ~Link();
 
   // Opens the Pipeline, which moves the session to this server.
@@ -85,20 +86,20 @@ class Link final {
   Lease* const lease_;
   Backlog* const backlog_;
   Watches* const watches_;
+  SilenceLimit* const pipeline_silence_;
   Handlers handlers_;
   std::optional<Pipeline> pipeline_;
   std::optional<Beat> beat_;
   std::shared_ptr<WatchStream> watch_;
   Loop::Timer reopen_;
-  // The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
-  // enough, because a proxy may send them to a different server. The limit is at least half of the
-  // session's timeout, and doubles whenever it is reached, so that a large message still gets
-  // through a slow network.
-  Loop::Clock::duration silence_max_ = std::chrono::seconds(30);
+  // A WatchMany that reaches this limit is opened again. Its base is at least half of the session's
+  // timeout.
+  SilenceLimit watch_silence_;
   Loop::Timer silence_;
   std::deque<Held> held_;
-  bool watch_paused_ = false;   // until reopen_ fires
-  bool watch_greeted_ = false;  // its first message was sent
+  bool watch_paused_ = false;    // until reopen_ fires
+  bool watch_greeted_ = false;   // its first message was sent
+  bool watch_answered_ = false;  // its first response has arrived
   bool useful_ = false;
   bool serving_ = false;
   bool ended_ = false;

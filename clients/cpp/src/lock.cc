@@ -33,7 +33,21 @@ absl::StatusOr<std::optional<v1::ElectionLeader>> Session::Leader(std::string pa
                                                                   CallOptions options) {
   v1::LeaderRequest request;
   request.set_name(std::move(path));
-  auto response = Call(&v1::ElectionService::Stub::PrepareAsyncLeader, std::move(request), options);
+  using LeaderCall =
+      internal::UnaryCallOf<v1::ElectionService::Stub, v1::LeaderRequest, v1::LeaderResponse>;
+  const auto call = std::make_shared<LeaderCall>(&v1::ElectionService::Stub::PrepareAsyncLeader,
+                                                 std::move(request));
+  const auto start = [call](Core* core, Callback<v1::LeaderResponse> deliver,
+                            const CallOptions& left) {
+    auto done = [call, deliver = std::move(deliver)](const absl::Status& status) mutable {
+      if (!status.ok()) return deliver(status);
+      deliver(std::move(call->response()));
+    };
+    RunUnary(core, call, std::move(done), left);
+  };
+  auto response = Await<v1::LeaderResponse>([&](Callback<v1::LeaderResponse> done) {
+    StartForProgram(core_.get(), std::move(done), options, start);
+  });
   if (!response.ok()) return response.status();
   std::optional<v1::ElectionLeader> leader;
   if (response->has_leader()) leader = std::move(*response->mutable_leader());
@@ -60,7 +74,7 @@ absl::Status Held::loss() const { return claim_->loss(); }
 absl::StatusOr<std::unique_ptr<Lock>> Lock::Take(Session* session, std::string name,
                                                  std::chrono::milliseconds wait, std::string data) {
   return session->Lock(std::move(name), LockMode::Exclusive(),
-                       {.data = std::move(data), .timeout = wait, .allow_unreadable = true});
+                       {.data = std::move(data), .timeout = wait});
 }
 
 absl::Status Lock::Release() { return claim_->Release(); }
@@ -68,8 +82,7 @@ absl::Status Lock::Release() { return claim_->Release(); }
 absl::StatusOr<std::unique_ptr<Leadership>> Leadership::Campaign(Session* session, std::string name,
                                                                  std::chrono::milliseconds wait,
                                                                  std::string data) {
-  return session->Campaign(std::move(name),
-                           {.data = std::move(data), .timeout = wait, .allow_unreadable = true});
+  return session->Campaign(std::move(name), {.data = std::move(data), .timeout = wait});
 }
 
 absl::Status Leadership::Proclaim(std::string data) {

@@ -34,6 +34,7 @@ class Observer::State final : public Survivor {
         [self = Share(this)](const absl::Status& why) { self->OnError(why); },
         RepeatedCall::Kind::kObserver);
     call->EndIfOverloaded();
+    call->RenewAttempts();
     call_ = call;
     session()->Run(call);
   }

@@ -25,7 +25,7 @@ struct Operation {
 
   v1::PipelineOperation message;
   bool is_write = false;
-  bool linearizable = false;
+  v1::Consistency consistency = v1::CONSISTENCY_UNSPECIFIED;
   std::chrono::milliseconds timeout{0};
   Done done;
 

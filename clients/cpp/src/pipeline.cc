@@ -23,8 +23,12 @@ bool ShouldResend(const absl::Status& error) {
 }  // namespace
 
 Pipeline::Pipeline(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
-                   Backlog* backlog, Handlers handlers)
-    : lease_(lease), backlog_(backlog), handlers_(std::move(handlers)) {
+                   Backlog* backlog, SilenceLimit* silence, Handlers handlers)
+    : loop_(loop),
+      lease_(lease),
+      backlog_(backlog),
+      silence_limit_(silence),
+      handlers_(std::move(handlers)) {
   // Without a session there is nothing to attach.
   greeted_ = attached_ = lease_->id() == 0;
   using Call = grpc::ClientAsyncReaderWriter<v1::PipelineRequest, v1::PipelineResponse>;
@@ -62,9 +66,7 @@ void Pipeline::Send() {
     // The cluster may be learnt from this very stream, but only its first message can name it.
     request.mutable_header()->clear_cluster_id();
   }
-  if (operations.front()->linearizable) {
-    request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
-  }
+  request.mutable_header()->set_consistency(operations.front()->consistency);
   // Lent to the request without a copy: Write serialises at once, and the operations may have to be
   // sent again.
   for (const auto& operation : operations) {
@@ -72,11 +74,25 @@ void Pipeline::Send() {
   }
   stream_->Write(request);
   while (request.operations_size() > 0) request.mutable_operations()->UnsafeArenaReleaseLast();
+  if (std::exchange(awaited_count_, awaited_count_ + std::ssize(operations)) == 0) LimitSilence();
+}
+
+void Pipeline::LimitSilence() {
+  if (!serving_ || awaited_count_ <= 0) return silence_.Cancel();
+  const std::chrono::milliseconds limit = silence_limit_->Of(lease_->timeout() / 2);
+  silence_ = loop_->After(limit, [this, limit] {
+    silence_limit_->Double();
+    handlers_.end(FellSilent(limit));
+  });
 }
 
 void Pipeline::Receive(v1::PipelineResponse response) {
   if (std::exchange(attached_, true)) {
+    awaited_count_ -= response.results_size();
+    silence_limit_->Reset();
     handlers_.response(std::move(response));
+    // The handler may block, and that time must not count as the server's silence.
+    LimitSilence();
   } else {
     lease_->OnResponseHeader(response.header());
     handlers_.attached();
@@ -112,6 +128,7 @@ absl::Status Pipeline::Answer(v1::PipelineResponse response) {
 
 void Pipeline::Cancel() {
   serving_ = false;
+  silence_.Cancel();
   stream_->Cancel();
 }
 

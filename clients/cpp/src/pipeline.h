@@ -2,12 +2,15 @@
 // while a message is being written, or while enough messages are unanswered, share the next
 // message.
 //
+// It ends if the server owes it answers and is silent for half of the session's timeout.
+//
 // Used by the session's thread only.
 #ifndef PANDO_CLIENTS_CPP_SRC_PIPELINE_H_
 #define PANDO_CLIENTS_CPP_SRC_PIPELINE_H_
 
 #include <grpcpp/grpcpp.h>
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 
@@ -17,6 +20,7 @@
 #include "lease.h"
 #include "loop.h"
 #include "pando/v1/tree.grpc.pb.h"
+#include "silence_limit.h"
 #include "stream.h"
 
 namespace pando::client {
@@ -33,7 +37,7 @@ class Pipeline final {
 
   // Opens the stream and attaches the session to it.
   Pipeline(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
-           Backlog* backlog, Handlers handlers);
+           Backlog* backlog, SilenceLimit* silence, Handlers handlers);
 
   // Starts sending the operations of the backlog.
   void Serve();
@@ -47,9 +51,16 @@ class Pipeline final {
 
  private:
   void Receive(v1::PipelineResponse response);
+  // Restarts the time within which the server must send the next answer, if it owes one.
+  void LimitSilence();
 
+  Loop* const loop_;
   Lease* const lease_;
   Backlog* const backlog_;
+  SilenceLimit* const silence_limit_;
+  Loop::Timer silence_;
+  // The operations whose results have not arrived, including those whose callers have given up.
+  int64_t awaited_count_ = 0;
   Handlers handlers_;
   std::shared_ptr<Stream<grpc::ClientAsyncReaderWriter<v1::PipelineRequest, v1::PipelineResponse>,
                          v1::PipelineResponse>>

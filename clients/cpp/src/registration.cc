@@ -86,13 +86,27 @@ class Registration::State final : public Survivor {
   void DeleteNode() {
     // The Pipeline keeps its order, so these deletions follow a create that is not answered yet.
     for (const int64_t owner : owners_) {
-      const auto deleted = [done = owner == *owners_.rbegin() ? closer_ : nullptr](
-                               const absl::StatusOr<v1::TransactResponse>& response) {
-        if (done) done(response.status());
-      };
-      SubmitTransact(session().get(), Transaction().If(OwnerIs(owner)).Delete(path_), deleted,
-                     {.timeout = kTimeoutMax});
+      DeleteNodeOf(owner, owner == *owners_.rbegin() ? closer_ : nullptr);
     }
+  }
+
+  // Passes the first answer to `done`, and repeats the request until the node is gone, the session
+  // has ended, or the node is wanted again.
+  void DeleteNodeOf(int64_t owner, Core::Done done) {
+    const auto deleted = [self = Share(this), core = session(), owner, done = std::move(done)](
+                             const absl::StatusOr<v1::TransactResponse>& response) {
+      if (done) done(response.status());
+      // A session may always delete its own node, so a denial means that it has none.
+      const Reason reason = ReasonOf(response.status());
+      if (response.ok() || reason == Reason::kPermissionDenied || reason == Reason::kInvalidPath)
+        return;
+      core->After(kRetryPause, [self, core, owner] {
+        if (core->has_ended() || !(self->has_ended() || self->is_shut_out())) return;
+        self->DeleteNodeOf(owner, nullptr);
+      });
+    };
+    SubmitTransact(session().get(), Transaction().If(OwnerIs(owner)).Delete(path_), deleted,
+                   {.timeout = kTimeoutMax});
   }
 
   void Watch() {
@@ -110,7 +124,9 @@ class Registration::State final : public Survivor {
     };
     const auto again = [self = Share(this)](const absl::Status& why) {
       if (self->is_idle()) return;
-      if (!self->ShouldWatchAgain(why)) return self->End(why);
+      // Until a watch is possible, each attempt starts a round, which reads the node.
+      const bool may_poll = IsHiddenByAcl(why) || ReasonOf(why) == Reason::kOverloaded;
+      if (!may_poll && !self->ShouldWatchAgain(why)) return self->End(why);
       self->OnWatchAnswered(why);
       self->RetryLater(why, [self] { self->Watch(); });
     };
@@ -122,10 +138,16 @@ class Registration::State final : public Survivor {
                      });
   }
 
-  // Only a namespace denies a watch. Without access to the namespace, the session cannot keep the
-  // node up to date, so the node is deleted.
+  static bool IsHiddenByAcl(const absl::Status& status) {
+    return ReasonOf(status) == Reason::kPermissionDenied &&
+           MetadataOf(status, "about_namespace") != "true";
+  }
+
+  // A session may always watch its own node, so a denial by an ACL means that the path is taken.
+  // After any other denial, the session cannot keep the node up to date, so the node is deleted.
   void OnWatchAnswered(const absl::Status& status) {
-    if (!IsDenial(status)) {
+    is_taken_and_hidden_ = IsHiddenByAcl(status);
+    if (!IsDenial(status) || is_taken_and_hidden_) {
       shut_out_ = absl::OkStatus();
       return Check();
     }
@@ -164,9 +186,9 @@ class Registration::State final : public Survivor {
     if (reason == Reason::kNoNode) return Create();
     if (!node.ok() && reason != Reason::kPermissionDenied) return EndRound(node.status());
     // An unreadable node is assumed to be this registration's if it has created one in this
-    // session.
+    // session, unless the watch has shown otherwise.
     const int64_t owner = node.ok() ? node->stat().ephemeral_owner() : id;
-    if (!owners_.contains(owner)) {
+    if (!owners_.contains(owner) || (!node.ok() && is_taken_and_hidden_)) {
       SetRegistered(false);
       if (is_open() || (waits_ && node.ok())) return EndRound(node.status());
       return EndRound(MakeError(Reason::kNodeExists, absl::StatusCode::kAlreadyExists,
@@ -202,6 +224,7 @@ class Registration::State final : public Survivor {
       if (response.ok() && response->compared_true()) {
         self->accepted_data_ = data;
         self->owners_ = {id};
+        self->is_taken_and_hidden_ = false;
         self->created_with_ = created_with;
         if (!self->has_ended() && !self->is_shut_out()) self->SetRegistered(true);
         return self->EndRound(absl::OkStatus());
@@ -288,6 +311,7 @@ class Registration::State final : public Survivor {
   std::shared_ptr<Subscription> watch_;
   absl::Status shut_out_;       // the denial of the last watch; OK if that was not denied
   bool has_withdrawn_ = false;  // while it is shut out: the node's deletion has been requested
+  bool is_taken_and_hidden_ = false;  // an ACL has denied the last watch
   bool in_round_ = false;
   bool needs_round_ = false;
   bool retry_is_due_ = false;

@@ -38,6 +38,12 @@ void RepeatedCall::Unlinked() {
 
 void RepeatedCall::TryOnce() {
   if (over_ || link_ == nullptr) return;
+  if (renews_attempts_) {
+    again_ = loop_->After(kAttemptMax, [self = shared_from_this()] {
+      self->Stop();
+      self->TryOnce();
+    });
+  }
   cancel_ = try_once_(link_, deadline_,
                       [self = shared_from_this(), number = ++tries_](absl::Status status) {
                         if (number == self->tries_) self->Tried(std::move(status));
@@ -50,7 +56,13 @@ void RepeatedCall::Tried(absl::Status status) {
   const bool gives_up = ends_if_overloaded_ && ReasonOf(status) == Reason::kOverloaded;
   if (ShouldRetry(status) && !gives_up) {
     last_ = std::move(status);
-    again_ = loop_->After(kPause, [self = shared_from_this()] { self->TryOnce(); });
+    again_ = loop_->After(kPause, [self = shared_from_this()] {
+      // A server that is cut off may stay so, and the next heartbeat may be a long time away.
+      if (ReasonOf(self->last_) == Reason::kNoLeader && !self->waits()) {
+        return self->link_->Fail(self->last_);
+      }
+      self->TryOnce();
+    });
   } else {
     End(std::move(status));
   }

@@ -21,6 +21,9 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   // The timeout of a call without a limit.
   static constexpr std::chrono::milliseconds kEndless = 100 * kTimeoutMax;
 
+  // How long an attempt of a call without progress messages may last, with RenewAttempts.
+  static constexpr std::chrono::milliseconds kAttemptMax{20'000};
+
   using Done = absl::AnyInvocable<void(absl::Status)>;
   // Cancels an attempt.
   using Cancel = absl::AnyInvocable<void()>;
@@ -30,7 +33,7 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
 
   enum class Kind {
     kPlain,
-    kQueued,    // waits for a lock or an election, and loses its place if its attempt is cancelled
+    kQueued,    // waits for a lock or an election
     kObserver,  // keeps a stream open
   };
 
@@ -41,6 +44,9 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   bool is_queued() const { return kind_ == Kind::kQueued; }
   // Makes kOverloaded end the call, for callers that have something better to do than to insist.
   void EndIfOverloaded() { ends_if_overloaded_ = true; }
+  // Replaces each attempt after kAttemptMax. Nothing else would reveal that a proxy has given it to
+  // a server that has fallen silent.
+  void RenewAttempts() { renews_attempts_ = true; }
 
   // `ended` is called when the call has ended, before its caller is notified.
   void Begin(Loop* loop, absl::AnyInvocable<void()> ended);
@@ -58,6 +64,7 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   const std::chrono::milliseconds timeout_;
   const Kind kind_;
   bool ends_if_overloaded_ = false;
+  bool renews_attempts_ = false;
   Try try_once_;
   Done done_;
   absl::AnyInvocable<void()> ended_;
@@ -65,9 +72,9 @@ class RepeatedCall final : public std::enable_shared_from_this<RepeatedCall> {
   Link* link_ = nullptr;
   Loop::Clock::time_point deadline_;
   Loop::Timer expiry_;
-  Loop::Timer again_;
-  Cancel cancel_;  // cancels the current attempt; null: none
-  int tries_ = 0;  // number of the current attempt; results of earlier ones are ignored
+  Loop::Timer again_;  // the next attempt, after a pause or instead of the current one
+  Cancel cancel_;      // cancels the current attempt; null: none
+  int tries_ = 0;      // number of the current attempt; results of earlier ones are ignored
   bool over_ = false;
   absl::Status last_;  // error of the last attempt
 };

@@ -128,7 +128,7 @@ void Session::Run(std::shared_ptr<internal::UnaryCall> call,
   StartForProgram(
       core_.get(), std::move(done), options,
       [call = std::move(call)](Core* core, RepeatedCall::Done deliver, const CallOptions& left) {
-        RunUnary(core, call, std::move(deliver), left);
+        RunUnary(core, call, std::move(deliver), left, GenericCallFailure);
       });
 }
 

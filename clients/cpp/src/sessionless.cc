@@ -24,7 +24,7 @@ void Sessionless::Advance(int64_t revision) {
 
 void Sessionless::Send(v1::PipelineOperation operation, bool linearizable, Callback<Answer> done) {
   auto pending = std::make_shared<Operation>();
-  pending->linearizable = linearizable;
+  if (linearizable) pending->consistency = v1::CONSISTENCY_LINEARIZABLE;
   pending->timeout = kTimeoutMax;
   pending->message = std::move(operation);
   pending->done = [sent = pending.get(), done = std::move(done)](
@@ -58,11 +58,12 @@ void Sessionless::Watch(v1::WatchRequest request, WatchHandlers handlers, OnEnd 
     at->request.set_start_revision(message.progress_revision() + 1);
     return at->handlers.on_message(std::exchange(at->whole, {}));
   };
-  const auto try_once = [at, take](Link* link, Loop::Clock::time_point, Tried tried) {
+  const auto try_once = [at, take, silence = StreamSilence{kWatchSilenceBase}](
+                            Link* link, Loop::Clock::time_point, Tried tried) {
     at->whole.Clear();
     at->is_resuming = at->has_begun;
     at->request.mutable_header()->set_cluster_id(link->lease()->cluster_id());
-    return TryStream(&v1::TreeService::Stub::PrepareAsyncWatch, at->request, link, take,
+    return TryStream(&v1::TreeService::Stub::PrepareAsyncWatch, at->request, link, silence, take,
                      std::move(tried));
   };
   core_->Run(std::make_shared<RepeatedCall>(RepeatedCall::kEndless, try_once, std::move(on_end)));
@@ -70,11 +71,13 @@ void Sessionless::Watch(v1::WatchRequest request, WatchHandlers handlers, OnEnd 
 
 void Sessionless::Observe(v1::ObserveRequest request,
                           std::function<void(const v1::ObserveResponse&)> on_change, OnEnd on_end) {
-  core_->Run(std::make_shared<RepeatedCall>(
+  const auto call = std::make_shared<RepeatedCall>(
       RepeatedCall::kEndless,
       ObserveTries(std::move(request), std::make_shared<std::optional<v1::ObserveResponse>>(),
                    std::move(on_change)),
-      std::move(on_end)));
+      std::move(on_end));
+  call->RenewAttempts();
+  core_->Run(call);
 }
 
 }  // namespace pando::client::internal

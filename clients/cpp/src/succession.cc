@@ -64,7 +64,6 @@ bool Survivor::ShouldWatchAgain(const absl::Status& why) const {
     case Reason::kUnauthenticated:
     case Reason::kQuotaExceeded:
     case Reason::kOverloaded:
-    case Reason::kUnimplemented:
       return is_open_;
     default:
       return IsRetriable(why);

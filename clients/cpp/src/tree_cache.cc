@@ -1,7 +1,5 @@
 #include "pando/client/tree_cache.h"
 
-#include <algorithm>
-#include <iterator>
 #include <mutex>
 
 #include "absl/strings/match.h"
@@ -48,19 +46,19 @@ class TreeCache::State final : public Survivor {
       return self->watch_.get() == watch;
     };
     watch_->on_events = [this, is_current](std::vector<v1::WatchEvent> events) {
-      if (!is_current()) return;
-      if (is_loaded_) return Apply(std::move(events));
-      std::move(events.begin(), events.end(), std::back_inserter(early_events_));
+      if (is_current()) Apply(std::move(events));
     };
     watch_->on_end = [this, is_current](const absl::Status& why) {
-      if (is_current()) OnError(why);
+      if (!is_current()) return;
+      if (ReasonOf(why) != Reason::kPermissionDenied) return OnError(why);
+      // A change has hidden a node. A new watch leaves it out, or is refused if it is the top node.
+      SetSource(nullptr);
+      OnBegin();
     };
-    is_loaded_ = false;
-    early_events_.clear();
     StartObjectWatch(session().get(), watch_, [this, is_current](const absl::Status& status) {
       if (!is_current()) return;
       if (!status.ok()) return OnError(status);
-      CheckTop();
+      Load();
     });
   }
 
@@ -77,31 +75,8 @@ class TreeCache::State final : public Survivor {
     if (ReasonOf(why) == Reason::kCompacted) return OnBegin();
     if (!ShouldWatchAgain(why)) return End(why);
     if (IsDenial(why)) Denied(why);
-    BeginLater(why);
-  }
-
-  void BeginLater(const absl::Status& why = {}) {
     session()->Unwatch(std::exchange(watch_, nullptr));
     RetryLater(why, [self = Share(this)] { self->OnBegin(); });
-  }
-
-  // A watch omits unreadable nodes. If it has no top node, a read tells whether that is missing or
-  // unreadable, so that a denial does not look like a deleted tree.
-  void CheckTop() {
-    const auto is_top = [this](const v1::WalkEntry& entry) { return entry.path() == path_; };
-    if (std::any_of(watch_->initial.begin(), watch_->initial.end(), is_top)) return Load();
-    const auto read = [self = Share(this),
-                       watch = watch_](const absl::StatusOr<v1::GetResponse>& top) {
-      if (self->is_idle() || self->watch_ != watch) return;
-      if (!top.ok() && ReasonOf(top.status()) != Reason::kNoNode)
-        return self->OnError(top.status());
-      // The node existed when the watch began and has become readable since, so the watch is
-      // redone.
-      if (top.ok() && top->stat().create_revision() < watch->start_revision)
-        return self->BeginLater();
-      self->Load();
-    };
-    SubmitStat(session().get(), path_, read, {.timeout = kTimeoutMax});
   }
 
   void Load() {
@@ -114,8 +89,6 @@ class TreeCache::State final : public Survivor {
       tree_.nodes.swap(nodes);
       tree_.revision = watch_->start_revision - 1;
     }
-    is_loaded_ = true;
-    if (!early_events_.empty()) Apply(std::exchange(early_events_, {}));
     SetSource(session());
     Opened();
   }
@@ -128,8 +101,7 @@ class TreeCache::State final : public Survivor {
       std::shared_ptr<const CachedNode> before =
           found == tree_.nodes.end() ? nullptr : found->second;
       const bool is_delete = event.kind() == v1::EVENT_KIND_DELETED;
-      // A new create_revision also means a deletion: one of an unreadable node causes no event.
-      if (before && (is_delete || before->create_revision != event.stat().create_revision())) {
+      if (before && is_delete) {
         tree_.nodes.erase(found);
         changes.push_back({std::exchange(before, nullptr), nullptr});
       }
@@ -158,8 +130,6 @@ class TreeCache::State final : public Survivor {
 
   const std::string path_;
   std::shared_ptr<Subscription> watch_;
-  bool is_loaded_ = false;                    // the copy has the initial state of watch_
-  std::vector<v1::WatchEvent> early_events_;  // those that came before that
 
   std::mutex mutex_;  // guards the rest
   TreeSnapshot tree_;

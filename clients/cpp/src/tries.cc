@@ -75,7 +75,7 @@ class WalkTry final : public std::enable_shared_from_this<WalkTry> {
 
 RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, bool linearizable,
                               Link* link, std::optional<Loop::Clock::time_point> deadline,
-                              Tried tried) {
+                              Tried tried, ConvertFailure convert) {
   const std::shared_ptr<internal::UnaryTry> one = call->NewTry();
   const auto cancelled = std::make_shared<bool>(false);
   v1::RequestHeader header = link->lease()->Header();
@@ -89,9 +89,9 @@ RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, 
     tried(absl::OkStatus());
   };
   one->Start(link->channel(), header, link->loop()->queue(),
-             Loop::Expect([one, cancelled, link, tried, answered](bool) {
+             Loop::Expect([one, cancelled, link, tried, answered, convert](bool) {
                if (*cancelled) return;
-               if (!one->status.ok()) return tried(CallFailure(one->status));
+               if (!one->status.ok()) return tried(convert(one->status));
                link->Hold(one->header(), answered);
              }));
   return [one, cancelled] {
@@ -140,8 +140,15 @@ RepeatedCall::Try ObserveTries(v1::ObserveRequest request,
     next.mutable_header()->set_consistency(request.header().consistency());
     // With the session's id, this server's responses would wait for the events of this stream.
     next.mutable_header()->clear_session_id();
-    return TryStream(&v1::ElectionService::Stub::PrepareAsyncObserve, next, link, take,
-                     std::move(tried));
+    // Without a session, no heartbeat reveals a server that never answers.
+    std::optional<StreamSilence> silence;
+    if (link->lease()->id() == 0) silence.emplace(RepeatedCall::kAttemptMax / 2);
+    return TryStream(&v1::ElectionService::Stub::PrepareAsyncObserve, next, link, silence, take,
+                     [tried = std::move(tried)](const absl::Status& why) {
+                       // A new stream needs no past changes.
+                       const bool is_compacted = ReasonOf(why) == Reason::kCompacted;
+                       tried(is_compacted ? NoServer(std::string(why.message())) : why);
+                     });
   };
 }
 

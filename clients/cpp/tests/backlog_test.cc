@@ -21,7 +21,7 @@ class BacklogTest : public testing::Test {
   }
   std::shared_ptr<Operation> Read(bool linearizable) {
     auto operation = Add();
-    operation->linearizable = linearizable;
+    if (linearizable) operation->consistency = v1::CONSISTENCY_LINEARIZABLE;
     return operation;
   }
   std::vector<int64_t> Take() {

@@ -37,10 +37,11 @@ enum class Reason {
   kTimeout = v1::REASON_TIMEOUT,  // for a write, see MaybeApplied
   kWrongCluster = v1::REASON_WRONG_CLUSTER,
   kConfigInProgress = v1::REASON_CONFIG_IN_PROGRESS,
+  kResponseLost = v1::REASON_RESPONSE_LOST,  // the transaction was applied, but its data is gone
   // Reasons of this package.
   kNoServer = 1000,  // no server answers
   kClosed,           // the program has closed the session or the watch
-  kUnimplemented,    // the server does not support the call
+  kUnimplemented,    // the endpoint does not know the rpc of a Session::Call
   kUnknown,          // a reason of a newer server: see MetadataOf
   kCompareFailed,    // a compare of Session::TransactOrFail was false
 };

@@ -37,7 +37,8 @@ class Held {
   const std::string& ownership_path() const;
   // The revision that created the node. Higher than the token of every earlier holder.
   int64_t fencing_token() const;
-  // Returns a compare for transactions that must be applied only while this is held.
+  // Returns a compare for transactions that must be applied only while this is held. If it is
+  // false, a transaction without else_operations fails with kCompareFailed.
   v1::Compare Guard() const;
 
   // False after a loss or a release, in a forked process, and as soon as the session's lease has
@@ -59,13 +60,13 @@ class Held {
 
 class Lock final : public Held {
  public:
-  // Session::Lock for an exclusive lock, with `wait` as its timeout, and allow_unreadable.
+  // Session::Lock for an exclusive lock, with `wait` as its timeout.
   static absl::StatusOr<std::unique_ptr<Lock>> Take(Session* session, std::string name,
                                                     std::chrono::milliseconds wait,
                                                     std::string data = "");
 
   // Releases the lock and waits for the answer. Succeeds if the lock was already lost or released.
-  // After kTimeout, kUnauthenticated or kPermissionDenied, the release goes on in the background.
+  // After an error, the release is repeated in the background until it is done or the session ends.
   absl::Status Release();
 
  private:
@@ -75,7 +76,7 @@ class Lock final : public Held {
 
 class Leadership final : public Held {
  public:
-  // Session::Campaign, with `wait` as its timeout, and allow_unreadable.
+  // Session::Campaign, with `wait` as its timeout.
   static absl::StatusOr<std::unique_ptr<Leadership>> Campaign(Session* session, std::string name,
                                                               std::chrono::milliseconds wait,
                                                               std::string data = "");

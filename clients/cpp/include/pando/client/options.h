@@ -122,8 +122,7 @@ struct WaitOptions {
   // The place in the queue is the session's only one: the session's threads do not exclude each
   // other. For exclusive locks and elections. Servers of version 0.1.0 know no other kind.
   bool per_session = false;
-  // Accepts a place whose ACL does not let the session read it, and asks twice a second whether it
-  // still exists. Otherwise such a place is given up, and the result is kPermissionDenied.
+  // Has no effect, because a session can follow its own place whatever the ACL of that place is.
   bool allow_unreadable = false;
   // A holder that a namespace shuts out gives up its place as soon as lost() says so. With false,
   // the place stays until it is released, so that the holder can first stop its work.

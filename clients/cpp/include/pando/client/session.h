@@ -100,7 +100,7 @@ class Session final {
   absl::StatusOr<v1::SetResponse> Put(std::string path, std::string data, CallOptions options = {});
   // Deletes a node.
   absl::StatusOr<v1::DeleteResponse> Delete(std::string path, const DeleteOptions& options = {});
-  // Returns the names of all children of a node, in order.
+  // Returns the names of all children of a node at one revision, in order.
   absl::StatusOr<std::vector<std::string>> Children(std::string path, CallOptions options = {});
 
   // --- The tree: blocking calls with a request ---------------------------------------------------
@@ -115,13 +115,16 @@ class Session final {
   absl::StatusOr<v1::DeleteResponse> Delete(v1::DeleteRequest request, CallOptions options = {});
   // Reads a page of a node's children.
   absl::StatusOr<v1::ListResponse> List(v1::ListRequest request, CallOptions options = {});
-  // Reads all children of a node, in the order of their names, page by page.
+  // Reads all children of a node at one revision, in the order of their names. The timeout applies
+  // to each page, and limits how long the list is begun again if the servers forget that revision.
   absl::StatusOr<std::vector<v1::ListEntry>> Children(v1::ListRequest request,
                                                       CallOptions options = {});
   absl::StatusOr<v1::GetAclResponse> GetAcl(v1::GetAclRequest request, CallOptions options = {});
   absl::StatusOr<v1::SetAclResponse> SetAcl(v1::SetAclRequest request, CallOptions options = {});
   // Runs a transaction: then_operations if all compares are true, else else_operations. If one
-  // operation fails, none is applied.
+  // operation fails, none is applied. kCompareFailed: the guard of a lock is false, and there are
+  // no else_operations. Any other false compare is reported in the response. kResponseLost: the
+  // transaction was applied, but the connection broke, and its reads were too large to be kept.
   absl::StatusOr<v1::TransactResponse> Transact(v1::TransactRequest request,
                                                 CallOptions options = {});
   // The same, but fails with kCompareFailed if a compare is false. The else_operations have then

@@ -2,7 +2,8 @@
 // of a transaction. When a call of its session returns, the copy has that call's changes. After
 // COMPACTED, after a lost session, and after a server had no room for its watch, the cache reads
 // the subtree again and reports the differences; until then it is out of date. Nodes that the
-// session may not read are left out, and a node that becomes unreadable keeps its last data.
+// session may not read are left out, so a node that becomes unreadable is reported as deleted. If
+// that is the top node, the cache is stale and status() has the denial.
 // Session::Cache returns it.
 #ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_TREE_CACHE_H_
 #define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_TREE_CACHE_H_

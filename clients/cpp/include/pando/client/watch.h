@@ -38,9 +38,10 @@ struct WatchOptions {
   std::function<void()> on_ready;
 };
 
-// Ends with kCompacted if the servers no longer have the changes it needs, or with the session. A
-// watch with more than 10,000 unread events pauses until half of them are read. No event is lost by
-// that, unless the servers have deleted the changes meanwhile.
+// Ends with kCompacted if the servers no longer have the changes it needs, with kPermissionDenied
+// if a change hides a node that it follows, or with the session. A watch with more than 10,000
+// unread events pauses until half of them are read. No event is lost by that, unless the servers
+// have deleted the changes meanwhile.
 //
 // Thread-safe. May outlive its session.
 class Watch final {

@@ -51,7 +51,7 @@ class Sessionless final {
   // Answers come in the order of the operations. After a broken stream or a temporary error, all
   // unanswered operations are sent again, in order.
   void Send(v1::PipelineOperation operation, bool linearizable, Callback<Answer> done);
-  // Uses the rpc Watch, which every version of the server has. REQUIRES: no send_initial.
+  // Leaves a server that has sent no progress for 30 s. REQUIRES: no send_initial.
   void Watch(v1::WatchRequest request, WatchHandlers handlers, OnEnd on_end);
   void Observe(v1::ObserveRequest request,
                std::function<void(const v1::ObserveResponse&)> on_change, OnEnd on_end);
