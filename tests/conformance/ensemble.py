@@ -90,7 +90,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent))
 
 import harness  # noqa: E402
 import key_forms  # noqa: E402
-from fickle_proxy import FickleProxy  # noqa: E402
+from fickle_proxy import FickleProxy, HangingFront  # noqa: E402
 from harness import api, certs, proxies, reverse_proxies  # noqa: E402
 from harness.initialized import InitializedServer  # noqa: E402
 from profiles import Profiles  # noqa: E402
@@ -256,11 +256,11 @@ class Commands:
 
     def fickle(self, rpc):
         leader = self._ensemble.leader()
-        front = self._front_for(leader)
-        proxy = FickleProxy(self._folder, rpc, front, leader.endpoint, die_with_parent)
+        front = HangingFront(leader.ports[0])
+        proxy = FickleProxy(self._folder, rpc, front.endpoint, leader.endpoint, die_with_parent)
         self._others.append(proxy)
         self._fickle[proxy.endpoint] = proxy
-        self._fronts[proxy.endpoint] = self._fronts.pop(front)
+        self._fronts[proxy.endpoint] = front
         return {"endpoint": proxy.endpoint}
 
     def unroute(self, endpoint):

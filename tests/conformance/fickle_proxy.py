@@ -1,11 +1,14 @@
 """HAProxy that balances each call, and can lose its route or leave the calls of one rpc hanging."""
 
+import contextlib
 import pathlib
 import socket
+import threading
 from collections.abc import Callable
 
-from harness import reverse_proxies
+from harness import proxies, reverse_proxies
 
+_CHUNK = 1 << 16
 _CONFIG = """\
 global
   nbthread 1
@@ -18,7 +21,8 @@ defaults
   timeout server 10m
 frontend clients
   bind {endpoint} proto h2
-  http-request return status 404 if {{ str(unrouted) -m str -f {switches} }}
+  acl heartbeats path_end /KeepAlive
+  http-request return status 404 if !heartbeats {{ str(unrouted) -m str -f {switches} }}
   use_backend direct if {{ str(rerouted) -m str -f {switches} }}
   use_backend fronted if {{ path_end /{rpc} }}
   default_backend direct
@@ -27,6 +31,20 @@ backend fronted
 backend direct
   server direct {server} proto h2
 """
+
+
+class HangingFront(proxies.Front):
+    """While it is silent, it also hides that one side has given up a connection."""
+
+    def _pump(self, source: socket.socket, sink: socket.socket, passes: threading.Event,
+              _is_up: Callable[[], bool]) -> None:
+        with contextlib.suppress(OSError):
+            while chunk := source.recv(_CHUNK):
+                if passes.is_set():
+                    sink.sendall(chunk)
+        if passes.is_set():
+            with contextlib.suppress(OSError):
+                sink.shutdown(socket.SHUT_RDWR)
 
 
 class FickleProxy(reverse_proxies._Proxy):
@@ -44,7 +62,7 @@ class FickleProxy(reverse_proxies._Proxy):
         self._run(["haproxy", "-db", "-f", config], preexec_fn)
 
     def unroute(self) -> None:
-        """Answers new calls with 404. Open streams go on."""
+        """Answers new calls with 404. Open streams go on, and so do a new session's heartbeats."""
         self._command(f"add acl {self._switches} unrouted")
 
     def reroute(self) -> None:

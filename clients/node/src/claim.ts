@@ -181,12 +181,11 @@ async function watchPlace(
     return watch;
   }
   watch?.close();
-  const isGone =
-    watch !== undefined ||
-    (await statOf(core, path, signal).then(
-      (stat) => stat?.createRevision !== fencingToken,
-      ignorePassing,
-    ));
+  // The state of a watch lacks a node of the session's own that it may not read. A read throws then.
+  const isGone = await statOf(core, path, signal).then(
+    (stat) => stat?.createRevision !== fencingToken,
+    ignorePassing,
+  );
   if (isGone) {
     throw noNode(`${path} was deleted`, path);
   }

@@ -13,7 +13,7 @@ import {
   WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
-import { CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
+import { CompareSubject, EventKind, type TransactResponse } from "./gen/pando/v1/tree.js";
 import { bytes, type CallOptions, type Data } from "./requests.js";
 import { SingleUse } from "./single-use.js";
 import type { Standing } from "./standing.js";
@@ -21,7 +21,7 @@ import { statOf } from "./stat.js";
 import type { Successors } from "./successors.js";
 import { after, FOREVER, onAbort, pause, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals, Transaction } from "./transaction.js";
-import { node } from "./watch.js";
+import { node, type Watch } from "./watch.js";
 
 // A write without a timeout is answered unless its session ends, so its outcome is never in doubt.
 const UNTIL_ANSWERED = { timeoutMs: FOREVER };
@@ -257,16 +257,25 @@ export class Registration {
         if (this.#standing.isOpen) {
           opened();
         }
-        const last = (await watch.takeAll()).at(-1);
-        signal.throwIfAborted();
-        if (last === undefined) {
-          throw closed("the session was closed");
-        }
-        stat = last.kind === EventKind.DELETED ? undefined : last.stat;
+        stat = await this.#nextState(watch);
       }
     } finally {
       forget();
       watch.close();
+    }
+  }
+
+  /** Waits for a change that has come after the registration's own last create. */
+  async #nextState(watch: Watch): Promise<Stat | undefined> {
+    for (;;) {
+      const last = (await watch.takeAll()).at(-1);
+      this.#life.signal.throwIfAborted();
+      if (last === undefined) {
+        throw closed("the session was closed");
+      }
+      if (!this.#isPresent || last.revision !== this.#node?.createRevision) {
+        return last.kind === EventKind.DELETED ? undefined : last.stat;
+      }
     }
   }
 
@@ -324,12 +333,41 @@ export class Registration {
         transaction.if(equals(path, CompareSubject.EPHEMERAL_OWNER, owner));
         create(transaction.delete(path)).else();
       }
-      const { header } = await create(transaction).send(UNTIL_ANSWERED);
+      const { header } = await create(transaction)
+        .send(UNTIL_ANSWERED)
+        .catch((why) => this.#replaceHidden(core, create, why));
       this.#node = { core, createRevision: header?.revision ?? 0n };
       this.#isPresent = true;
       this.#isStale = false;
       this.#standing.markWorking();
     });
+  }
+
+  /**
+   * Continues after a create has failed. The node that was in the way may be the registration's
+   * own, unreadable because its ACL names an earlier password. If so, it is replaced. Otherwise
+   * this throws `failure`.
+   */
+  async #replaceHidden(
+    core: Core,
+    create: (transaction: Transaction) => Transaction,
+    failure: unknown,
+  ): Promise<TransactResponse> {
+    if (!(failure instanceof NodeExistsError) || this.#node?.core !== core) {
+      throw failure;
+    }
+    const own = equals(this.path, CompareSubject.CREATE_REVISION, this.#node.createRevision);
+    const response = await create(new Transaction(core).if(own).delete(this.path))
+      .send(UNTIL_ANSWERED)
+      .catch((why) => {
+        // A session may compare its own node, so a denial means that the node is another client's.
+        throw why instanceof PermissionDeniedError ? failure : why;
+      });
+    if (!response.comparedTrue) {
+      this.#node = undefined;
+      throw failure;
+    }
+    return response;
   }
 
   async #ifOwn(operation: (transaction: Transaction) => Transaction): Promise<void> {

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
 import {
   CompareFailedError,
@@ -82,12 +83,12 @@ test("read_without_leader", async () => {
   // No heartbeat is due during the test, so only the server's refusal can fail a read.
   const options = { ...PATIENT, sessionTimeoutMs: 180_000 };
   const session = await world.connect(ensemble.endpoint(own), options);
-  await session.campaign(`${root}/boss`);
+  await session.sync();
   await ensemble.kill(leader);
   await ensemble.kill(other);
   const brief = { timeoutMs: 1000 };
   await eventually("a read that fails", () =>
-    session.leader(`${root}/boss`, brief).then(
+    session.leader(root, brief).then(
       () => false,
       (why) => why instanceof TimedOutError,
     ),
@@ -96,7 +97,7 @@ test("read_without_leader", async () => {
     await failure(TimedOutError, session[read](root, brief));
   }
   await ensemble.heal();
-  assert.ok(await session.leader(`${root}/boss`));
+  assert.equal(await session.leader(root), null);
 });
 
 test("hidden_node", async () => {
@@ -143,10 +144,13 @@ test("register_behind_hidden_node", async () => {
   await other.create(path, null, { ephemeral: true, acl: HIDDEN });
   await session.sync();
   await failure(NodeExistsError, session.register(path));
-  const waiting = session.register(path, "", { wait: true, timeoutMs: PATIENCE_MS });
+  const waiting = session.register(path, "", { acl: HIDDEN, wait: true, timeoutMs: PATIENCE_MS });
   await failure(TimedOutError, session.register(path, "", { wait: true, timeoutMs: 500 }));
   await other.delete(path);
   assert.ok((await waiting).registered);
+  // It comes to rest, although it may not see its own node.
+  const version = async () => (await session.get(world.root)).stat?.childrenVersion;
+  assert.equal(await version(), await setTimeout(500).then(version));
 });
 
 test("false_guard", async () => {

@@ -134,10 +134,10 @@ test("only a generic call passes on a 404", async () => {
   const session = await world.connect(proxy + root, PATIENT);
   await ensemble.fault("unroute", proxy);
   assert.equal((await failure(PandoError, waiters(session, "/lock"))).reason, "UNIMPLEMENTED");
-  const [watch, lock] = await Promise.all([
-    session.watch(node("/")),
+  const [lock, watch] = await Promise.all([
     session.lock("/lock"),
-    setTimeout(500).then(() => ensemble.fault("reroute", proxy)),
+    setTimeout(500).then(() => session.watch(node("/"))),
+    setTimeout(1000).then(() => ensemble.fault("reroute", proxy)),
   ]);
   assert.ok(watch.startRevision > 0n && lock.held);
 });

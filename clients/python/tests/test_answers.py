@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
@@ -71,7 +72,7 @@ def test_read_without_leader(ensemble: Ensemble, connect: Connect, root: str) ->
     own, other = ensemble.followers()
     # No heartbeat is due during the test, so only the server's refusal can fail a read.
     session = connect(ensemble.endpoint(own), session_timeout=180)
-    session.campaign(f"{root}/boss")
+    session.sync()
     ensemble.kill(ensemble.leader())
     ensemble.kill(other)
 
@@ -82,11 +83,11 @@ def test_read_without_leader(ensemble: Ensemble, connect: Connect, root: str) ->
             return True
         return False
 
-    eventually(lambda: fails(session.leader, f"{root}/boss"))
+    eventually(lambda: fails(session.leader, root))
     for read in (session.walk, session.get, session.exists, session.children):
         assert fails(read, root)
     ensemble.heal()
-    assert session.leader(f"{root}/boss", timeout=PATIENCE)
+    assert session.leader(root, timeout=PATIENCE) is None
 
 
 def test_hidden_node(connect: Connect, root: str) -> None:
@@ -132,19 +133,24 @@ def test_own_nodes_may_be_hidden(connect: Connect, root: str) -> None:
     eventually(lambda: other.children(root, prefix="member"))
 
 
-def test_register_behind_hidden_node(connect: Connect, root: str) -> None:
+@pytest.mark.parametrize("acl", [OPEN, HIDDEN])
+def test_register_behind_hidden_node(connect: Connect, root: str, acl: str) -> None:
     session, other, path = connect(), connect(), f"{root}/member"
     other.create(path, ephemeral=True, acl=HIDDEN)
     session.sync()
     with pytest.raises(pando.NodeExistsError):
         session.register(path)
-    with pytest.raises(pando.TimedOutError):
-        session.register(path, wait=True, timeout=0.5)
     with ThreadPoolExecutor() as pool:
-        waiting = pool.submit(session.register, path, wait=True, timeout=PATIENCE)
+        waiting = pool.submit(session.register, path, acl=acl, wait=True, timeout=PATIENCE)
+        with pytest.raises(TimeoutError):
+            waiting.result(0.5)
         other.delete(path)
     registration = waiting.result()
     assert registration.registered
+    # It comes to rest, although it may not see its own node.
+    version = session.get(root).stat.children_version
+    time.sleep(0.5)
+    assert session.get(root).stat.children_version == version
 
     other.transaction().delete(path).create(path, acl=HIDDEN).commit()
     eventually(lambda: not registration.registered)

@@ -155,8 +155,10 @@ def test_only_a_generic_call_passes_on_a_404(
     with pytest.raises(pando.PandoError) as refused:
         describe(session, "/lock")
     assert refused.value.code is grpc.StatusCode.UNIMPLEMENTED
-    watching = pool.submit(session.watch, pando.watch_node("/"))
     locking = pool.submit(session.lock, "/lock")
+    with pytest.raises(TimeoutError):
+        locking.result(0.5)
+    watching = pool.submit(session.watch, pando.watch_node("/"))
     with pytest.raises(TimeoutError):
         watching.result(0.5)
     ensemble.fault("reroute", proxy)

@@ -161,6 +161,9 @@ class Claim(Resource):
         self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
         node = self._node = NodeWatch(self.client, self.ownership_path, self._check_node)
         await node.open(None if timeout is None else self.client.seconds(None), may_poll=True)
+        if node.is_read and node.stat is None:
+            # The state of a watch lacks a node of the session's own that it may not read.
+            await node.read(math.inf if timeout is None else None)
         if node.error is not None:
             raise node.error
         # If the server has no room for the watch, the grant counts until a poll contradicts it.

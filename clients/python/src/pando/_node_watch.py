@@ -43,6 +43,20 @@ class NodeWatch:
             if not may_poll or self._polling is None:
                 raise
 
+    async def read(self, seconds: float | None) -> None:
+        """Asks for the node. Raises if the session may not read it, even if it is its own."""
+        known = self.revision
+        request = tree.GetRequest(path=self._path, without_data=True)
+        try:
+            response = await wait_async(self._client.submit(request, seconds))
+            stat, revision = response.stat, response.header.revision
+        except NoNodeError:
+            stat, revision = None, known
+        # Drop the answer if a watch event with a newer state has arrived during the read.
+        if self.revision == known:
+            self.stat, self.revision, self.is_read = stat, revision, True
+            self._on_change()
+
     def close(self) -> None:
         if self._polling is not None:
             self._polling.cancel()
@@ -77,21 +91,8 @@ class NodeWatch:
         # Errors can be ignored here, because the watch also reports the lasting ones: a lost
         # session, or a namespace that denies access.
         with contextlib.suppress(PandoError):
-            await self._read()
+            await self.read(None)
         await asyncio.sleep(REFUSAL_PAUSE)
         core = self._client.core
         self._subscription.seen = core.header().min_revision
         core.subscriptions.resume(self._subscription)
-
-    async def _read(self) -> None:
-        known = self.revision
-        request = tree.GetRequest(path=self._path, without_data=True)
-        try:
-            response = await wait_async(self._client.submit(request))
-            stat, revision = response.stat, response.header.revision
-        except NoNodeError:
-            stat, revision = None, known
-        # Drop the answer if a watch event with a newer state has arrived during the read.
-        if self.revision == known:
-            self.stat, self.revision, self.is_read = stat, revision, True
-            self._on_change()

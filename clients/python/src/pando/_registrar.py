@@ -122,8 +122,8 @@ class Registrar(Survivor):
             elif self._may_wait:
                 return
         if created := await self._create_node(client, left_by):
-            # While the server has no room for the watch, only the next poll would show the node.
-            if node.revision < created.create_revision:
+            # A watch does not show the new node if its ACL hides it, nor does one that is refused.
+            if node.revision <= created.create_revision:
                 node.stat = created
             self._mark_working()
 
@@ -140,12 +140,28 @@ class Registrar(Survivor):
             try:
                 response = await _commit(self._create(transaction))
             except NodeExistsError:
-                if not self._may_wait:
+                if replaced := await self._replace_hidden_node(client):
+                    response = replaced
+                elif self._may_wait:
+                    return None
+                else:
                     raise
-                return None
             stat = response.results[-1].create.stat
             self._owner, self._created = client, stat.create_revision
             return stat
+
+    async def _replace_hidden_node(self, client: Client) -> tree.TransactResponse | None:
+        """Replaces this registration's node, which an ACL with an earlier password may hide.
+
+        Returns None if the node at the path is not this registration's.
+        """
+        if not self._created or self._owner is not client:
+            return None
+        try:
+            response = await _commit(self._create(self._if_own(client).delete(self.path)))
+        except PermissionDeniedError:
+            return None  # A session may always compare and delete its own node.
+        return response if response.compared_true else None
 
     async def _write(self, data: bytes | None) -> PandoError | None:
         async with self._writing:
