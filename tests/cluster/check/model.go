@@ -63,7 +63,7 @@ func step(before group, command history.Command, got reply) (bool, group) {
 	wrote := false
 	for i := range results {
 		if steps[i].Kind == history.Get {
-			if !matches(&after, steps[i].Register, results[i], got.Results[i], got.ValuesOmitted) {
+			if !matches(&after, steps[i].Register, results[i], got.Results[i]) {
 				return false, before
 			}
 			continue
@@ -130,8 +130,8 @@ func run(state *group, steps []history.Step) (
 // matches reports whether a Get can return `saw` when the register is `is` in the model. If the
 // model does not know the register's revision, because its write was not answered, it learns it
 // from `saw`.
-func matches(state *group, register int, is, saw history.Register, valueOmitted bool) bool {
-	if is.Version != saw.Version || (!valueOmitted && is.Value != saw.Value) {
+func matches(state *group, register int, is, saw history.Register) bool {
+	if is.Version != saw.Version || is.Value != saw.Value {
 		return false
 	}
 	if is.Modified != 0 && is.Modified != saw.Modified {

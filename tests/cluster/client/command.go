@@ -86,11 +86,7 @@ func transact(ctx context.Context, tree pandov1.TreeServiceClient, header *pando
 	if err != nil {
 		return history.Answer{}, 0, err
 	}
-	answer := history.Answer{
-		Revision:      response.Header.Revision,
-		ComparedTrue:  response.ComparedTrue,
-		ValuesOmitted: response.DataOmitted,
-	}
+	answer := history.Answer{Revision: response.Header.Revision, ComparedTrue: response.ComparedTrue}
 	steps := command.Then
 	if !response.ComparedTrue {
 		steps = command.Else

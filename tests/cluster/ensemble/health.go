@@ -88,6 +88,7 @@ func (m *Member) ReadLocally(path string) error {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), askTimeout)
 	defer cancel()
-	_, err = pandov1.NewTreeServiceClient(connection).Get(ctx, &pandov1.GetRequest{Path: path})
+	_, err = pandov1.NewTreeServiceClient(connection).Get(ctx, &pandov1.GetRequest{Path: path,
+		Header: &pandov1.RequestHeader{Consistency: pandov1.Consistency_CONSISTENCY_LOCAL}})
 	return err
 }

@@ -72,8 +72,6 @@ type Answer struct {
 	// Set if the command failed and changed nothing: NO_NODE, NODE_EXISTS or BAD_VERSION.
 	Reason     string
 	FailedStep int
-	// The answer to a retry, which does not contain the values that were read.
-	ValuesOmitted bool
 }
 
 // Operation is a Command with its answer. Its times include all retries.
