@@ -17,7 +17,7 @@ use prost::Message;
 use tokio::sync::{Notify, oneshot};
 use tonic::Code;
 
-use crate::v1::{self, pipeline_operation, pipeline_result};
+use crate::v1::{self, Consistency, pipeline_operation, pipeline_result};
 use crate::{Error, Reason, Result};
 
 /// Operations in flight. The servers keep 1,024 responses per session for retries.
@@ -36,7 +36,7 @@ struct Operation {
     message: v1::PipelineOperation,
     bytes: usize,
     is_write: bool,
-    linearizable: bool,
+    consistency: Consistency,
     sent: Arc<AtomicBool>,
     caller: oneshot::Sender<Result<Answer>>,
 }
@@ -70,7 +70,7 @@ impl Asked {
 /// The operations of one message. All have the same consistency, because a message has only one.
 pub(crate) struct Batch {
     pub operations: Vec<v1::PipelineOperation>,
-    pub linearizable: bool,
+    pub consistency: Consistency,
     pub first_outstanding: i64,
 }
 
@@ -99,6 +99,8 @@ struct Queues {
 pub(crate) struct Backlog {
     /// Notified when `take` may return something.
     pub wake: Notify,
+    /// Notified when `take` has returned something.
+    taken: Notify,
     queues: Mutex<Queues>,
 }
 
@@ -107,14 +109,14 @@ impl Backlog {
         &self,
         operation: pipeline_operation::Operation,
         is_write: bool,
-        linearizable: bool,
+        consistency: Consistency,
     ) -> Result<Asked> {
         let (caller, answer) = oneshot::channel();
         let sent = Arc::new(AtomicBool::new(false));
         let message = v1::PipelineOperation { request_id: 0, operation: Some(operation) };
         let bytes = measure(&message, OPERATION_BYTES_MAX)?;
         let mut added =
-            Operation { message, bytes, is_write, linearizable, sent: sent.clone(), caller };
+            Operation { message, bytes, is_write, consistency, sent: sent.clone(), caller };
         let mut queues = self.queues.lock().unwrap();
         if let Some(end) = &queues.end {
             return Err(end.clone());
@@ -134,16 +136,16 @@ impl Backlog {
             return None;
         }
         let mut operations: Vec<v1::PipelineOperation> = Vec::new();
-        let (mut bytes, mut linearizable) = (0, false);
+        let (mut bytes, mut consistency) = (0, Consistency::Unspecified);
         while queues.unanswered.len() < UNANSWERED_MAX {
             let Some(next) = queues.waiting.front() else { break };
             if !next.caller.is_closed() {
                 bytes += next.bytes;
-                let fits = bytes <= BATCH_BYTES_MAX && next.linearizable == linearizable;
+                let fits = bytes <= BATCH_BYTES_MAX && next.consistency == consistency;
                 if !operations.is_empty() && !fits {
                     break;
                 }
-                linearizable = next.linearizable;
+                consistency = next.consistency;
             }
             let taken = queues.waiting.pop_front().expect("it was at the front");
             if !taken.caller.is_closed() {
@@ -154,7 +156,15 @@ impl Backlog {
         }
         queues.message_ends.push_back(operations.last()?.request_id);
         let first_outstanding = queues.unanswered.front()?.message.request_id;
-        Some(Batch { operations, linearizable, first_outstanding })
+        self.taken.notify_one();
+        Some(Batch { operations, consistency, first_outstanding })
+    }
+
+    /// Returns once the server owes an answer, even if the operation's caller has given up.
+    pub async fn awaits_answer(&self) {
+        while self.queues.lock().unwrap().unanswered.is_empty() {
+            self.taken.notified().await;
+        }
     }
 
     /// Passes the results of a message to their callers. Operations with a temporary error are sent

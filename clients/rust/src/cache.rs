@@ -1,14 +1,14 @@
 use std::convert::Infallible;
 use std::mem::take;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
+use crate::inbox::Inbox;
 use crate::life::Life;
 use crate::succession::Succession;
-use crate::v1::GetRequest;
 use crate::{CachedNode, Change, Error, Reason, Result, Session, Snapshot, runtime, watch_subtree};
 
 impl Session {
@@ -31,7 +31,8 @@ impl Session {
 /// A local copy of a subtree, always at one revision. When a call of the session returns, the copy
 /// has the changes that precede its response. After COMPACTED, a lost session, a refusal of its
 /// watch or a time without access, it reads the subtree again and reports the differences. Until
-/// then, and after its end, it keeps the last state. Dropping it closes it.
+/// then, and after its end, it keeps the last state. A node that an ACL hides is reported as
+/// deleted, unless it is the top node: then the cache is stale. Dropping it closes it.
 pub struct TreeCache {
     shared: Arc<Shared>,
     task: JoinHandle<()>,
@@ -81,7 +82,11 @@ impl TreeCache {
     /// it is shut out or has yet to catch up, or it has ended.
     pub fn is_stale(&self) -> bool {
         let source = self.shared.state.lock().unwrap().source.clone();
-        !source.is_some_and(|life| !life.is_behind() && life.is_alive())
+        source.is_none_or(|(life, inbox)| {
+            life.is_behind()
+                || !life.is_alive()
+                || inbox.upgrade().is_none_or(|inbox| inbox.has_ended())
+        })
     }
 
     /// Returns why the cache has stopped, if it has. After PERMISSION_DENIED or UNAUTHENTICATED it
@@ -105,8 +110,8 @@ impl Drop for TreeCache {
 #[derive(Default)]
 struct State {
     tree: Arc<Snapshot>,
-    /// The session whose watch keeps `tree` up to date.
-    source: Option<Arc<Life>>,
+    /// The session and the queue of the watch that keeps `tree` up to date.
+    source: Option<(Arc<Life>, Weak<Inbox>)>,
     feeds: Vec<mpsc::UnboundedSender<Change>>,
     end: Option<Error>,
 }
@@ -131,34 +136,35 @@ impl Shared {
         first: &mut Option<oneshot::Sender<()>>,
     ) -> Result<Infallible> {
         loop {
-            let Err(error) = self.follow(&mut sessions, first).await;
+            let end = self.follow(&mut sessions, first).await;
             self.state.lock().unwrap().source = None;
-            sessions.recover(error, first.is_none()).await?;
+            match end {
+                // A change has hidden a node. A new watch leaves it out, or is refused if it is the
+                // top node.
+                Ok(end) if end.reason == Reason::PermissionDenied => {}
+                Ok(error) | Err(error) => sessions.recover(error, first.is_none()).await?,
+            }
         }
     }
 
-    /// Reads the subtree, and applies its changes until the watch ends.
+    /// Reads the subtree, and applies its changes until the watch ends. Returns why it has ended, or
+    /// fails if it cannot start.
     async fn follow(
         self: &Arc<Self>,
         sessions: &mut Succession,
         first: &mut Option<oneshot::Sender<()>>,
-    ) -> Result<Infallible> {
+    ) -> Result<Error> {
         let session = sessions.session().await?;
-        // A watch omits what the session may not read, so without this the cache would be empty.
-        match session.get(GetRequest { path: self.path.clone(), ..Default::default() }).await {
-            Err(error) if error.reason != Reason::NoNode => return Err(error),
-            _ => {}
-        }
         let mut watch = session.watch_state(watch_subtree(&self.path)).await?;
         self.update(|tree| tree.replace(take(&mut watch.initial), watch.start_revision - 1));
-        let shared = self.clone();
+        let (shared, inbox) = (self.clone(), watch.inbox());
         let end = watch.forward(move |events| {
             shared.update(|tree| events.into_iter().filter_map(|one| tree.apply(one)).collect());
         });
         sessions.note_access();
-        self.state.lock().unwrap().source = Some(session.life());
+        self.state.lock().unwrap().source = Some((session.life(), inbox));
         first.take().map(|first| first.send(()));
-        Err(end.await)
+        Ok(end.await)
     }
 
     fn update(&self, change: impl FnOnce(&mut Snapshot) -> Vec<Change>) {

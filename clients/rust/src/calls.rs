@@ -18,16 +18,17 @@ use crate::{Connection, Error, Reason, Result, Session, Watch};
 /// Pause before a failed call is retried. Its link is usually about to be found broken.
 pub(crate) const CALL_PAUSE: Duration = Duration::from_millis(20);
 
+/// The largest page of children that a server returns.
+const CHILDREN_PAGE_SIZE: i32 = 10_000;
+
 /// Defines calls of TreeService that use the Pipeline. They ignore the caller's header except for
 /// the consistency.
 macro_rules! calls {
-    ($($(#[$doc:meta])* $name:ident($request:ident) -> $response:ident: $variant:ident, $is_write:literal;)*) => {
+    ($($(#[$doc:meta])* $visibility:vis fn $name:ident($request:ident) -> $response:ident: $variant:ident, $is_write:literal;)*) => {
         $($(#[$doc])*
-        pub async fn $name(&self, mut request: v1::$request) -> Result<v1::$response> {
-            let linearizable = request.header.take().is_some_and(|header| {
-                !$is_write && header.consistency() == Consistency::Linearizable
-            });
-            match self.ask(Operation::$variant(request), $is_write, linearizable).await? {
+        $visibility async fn $name(&self, mut request: v1::$request) -> Result<v1::$response> {
+            let header = request.header.take().filter(|_| !$is_write).unwrap_or_default();
+            match self.ask(Operation::$variant(request), $is_write, header.consistency()).await? {
                 (Answered::$variant(mut response), header) => {
                     response.header = Some(header);
                     Ok(response)
@@ -41,31 +42,45 @@ macro_rules! calls {
 impl Session {
     calls! {
         /// Creates a node. The response has its path, with the number if it is sequential.
-        create(CreateRequest) -> CreateResponse: Create, true;
+        pub fn create(CreateRequest) -> CreateResponse: Create, true;
         /// Returns a node's data and Stat. They are never older than the session has seen.
-        get(GetRequest) -> GetResponse: Get, false;
+        pub fn get(GetRequest) -> GetResponse: Get, false;
         /// Replaces a node's data.
-        set(SetRequest) -> SetResponse: Set, true;
+        pub fn set(SetRequest) -> SetResponse: Set, true;
         /// Deletes a node.
-        delete(DeleteRequest) -> DeleteResponse: Delete, true;
+        pub fn delete(DeleteRequest) -> DeleteResponse: Delete, true;
         /// Returns one page of a node's children.
-        list(ListRequest) -> ListResponse: List, false;
+        pub fn list(ListRequest) -> ListResponse: List, false;
         /// Returns a node's ACL.
-        get_acl(GetAclRequest) -> GetAclResponse: GetAcl, false;
+        pub fn get_acl(GetAclRequest) -> GetAclResponse: GetAcl, false;
         /// Replaces a node's ACL.
-        set_acl(SetAclRequest) -> SetAclResponse: SetAcl, true;
-        /// Runs `then_operations` if all compares are true, and else `else_operations`. If an
-        /// operation fails, none of them takes effect.
-        transact(TransactRequest) -> TransactResponse: Transact, true;
+        pub fn set_acl(SetAclRequest) -> SetAclResponse: SetAcl, true;
+        /// Runs a transaction, and reports every false compare in the response.
+        pub(crate) fn transact_plainly(TransactRequest) -> TransactResponse: Transact, true;
         /// Makes later reads of the session see every write committed before it.
-        sync(SyncRequest) -> SyncResponse: Sync, false;
+        pub fn sync(SyncRequest) -> SyncResponse: Sync, false;
     }
 
-    /// Returns all children of a node, ordered by name.
+    /// Returns all children of a node at one revision, ordered by name. The timeout applies to each
+    /// page, and limits how long the list is begun again if the servers forget that revision.
     pub async fn children(&self, mut request: v1::ListRequest) -> Result<Vec<v1::ListEntry>> {
+        if request.page_size == 0 {
+            request.page_size = CHILDREN_PAGE_SIZE;
+        }
+        let (began, is_whole_list) = (Instant::now(), request.page_token.is_empty());
         let mut entries = Vec::new();
         loop {
-            let page = self.list(request.clone()).await?;
+            let page = match self.list(request.clone()).await {
+                Err(error) if error.reason == Reason::Compacted && is_whole_list => {
+                    if began.elapsed() >= self.timeout {
+                        return Err(Error::timeout(Some(error)));
+                    }
+                    entries.clear();
+                    request.page_token.clear();
+                    continue;
+                }
+                page => page?,
+            };
             entries.extend(page.entries);
             if page.next_page_token.is_empty() {
                 return Ok(entries);
@@ -78,7 +93,7 @@ impl Session {
     pub async fn walk(&self, request: v1::WalkRequest) -> Result<(Vec<v1::WalkEntry>, i64)> {
         let consistency = request.header.map_or(0, |header| header.consistency);
         let request = &request;
-        self.call(|connection, header| async move {
+        self.call_on_each_link(|connection, header| async move {
             let header = Some(RequestHeader { consistency, ..header });
             let mut stream = tree(&connection)
                 .walk(v1::WalkRequest { header, ..request.clone() })
@@ -136,8 +151,8 @@ impl Session {
         self.pin().await?.repeat(false, body).await
     }
 
-    /// As `call`, but repeats `body` as soon as the session has left its server. Without a timeout,
-    /// it could otherwise wait for ever on one that has fallen silent.
+    /// As `call`, for the rpcs that this crate chooses. It repeats `body` as soon as the session has
+    /// left its server, which may have fallen silent, and also after UNIMPLEMENTED.
     pub(crate) async fn call_on_each_link<R, F>(
         &self,
         body: impl Fn(Connection, RequestHeader) -> F,
@@ -156,7 +171,7 @@ impl Session {
 
     async fn repeat<R, F>(
         &self,
-        on_each_link: bool,
+        is_own: bool,
         body: impl Fn(Connection, RequestHeader) -> F,
     ) -> Result<R>
     where
@@ -177,9 +192,9 @@ impl Session {
                 let attempt = body(Connection::new(channel, current), self.life().header());
                 let answer = select! {
                     answer = attempt => answer,
-                    _ = turned.changed(), if on_each_link => continue,
+                    _ = turned.changed(), if is_own => continue,
                 };
-                match answer {
+                match answer.map_err(|error| if is_own { error.of_own_call() } else { error }) {
                     Err(error) if signer.has_refused() => return Err(error),
                     // The server knows the call's deadline, so there is no time left for a retry.
                     Err(error) if error.reason == Reason::Timeout => return Err(error),
@@ -187,6 +202,12 @@ impl Session {
                         if matches!(error.reason, Reason::NoServer | Reason::SessionMoved)
                             || error.retriable() =>
                     {
+                        // A server that is cut off may stay so, and the next heartbeat may be a
+                        // long time away.
+                        let is_same_link = turned.has_changed().is_ok_and(|changed| !changed);
+                        if error.reason == Reason::NoLeader && is_same_link && !signer.waits() {
+                            self.life().leaderless.notify_waiters();
+                        }
                         last = Some(error);
                         sleep(CALL_PAUSE).await;
                     }
@@ -202,11 +223,11 @@ impl Session {
         &self,
         mut operation: Operation,
         is_write: bool,
-        linearizable: bool,
+        consistency: Consistency,
     ) -> Result<Answer> {
         apply_default(&mut operation, &self.default_acl);
         let session = self.pin().await?;
-        let mut asked = session.life().backlog.add(operation, is_write, linearizable)?;
+        let mut asked = session.life().backlog.add(operation, is_write, consistency)?;
         let answer = match timeout(session.timeout, &mut asked.answer).await {
             Ok(answer) => answer.unwrap_or_else(|_| Err(Error::closed())),
             Err(_) => asked.give_up(),

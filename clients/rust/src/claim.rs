@@ -1,5 +1,7 @@
 //! A place in the queue of a lock or an election: entering, watching and leaving it.
 
+use std::sync::atomic::AtomicU32;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use tokio::select;
@@ -9,6 +11,7 @@ use crate::credentials::DENIED_PAUSE;
 use crate::exit::ExitGuard;
 use crate::own_holds::OwnHold;
 use crate::session::ENDLESS;
+use crate::silence::{ATTEMPT_MAX, bounded};
 use crate::successors::REFUSED_PAUSE;
 use crate::v1::latest::election_service_client::ElectionServiceClient;
 use crate::v1::latest::lock_service_client::LockServiceClient;
@@ -30,21 +33,21 @@ impl Service {
         if let Self::Lock = self {
             return Ok(LockServiceClient::new(connection).lock(request).await?.into_inner());
         }
-        let LockRequest { header, name, wait_timeout_ms, data, claim_id, .. } = request;
-        let request = CampaignRequest { header, name, wait_timeout_ms, data, claim_id };
+        let LockRequest { header, name, wait_timeout_ms, data, claim_id, keep_place, .. } = request;
+        let request = CampaignRequest { header, name, wait_timeout_ms, data, claim_id, keep_place };
         let CampaignResponse { header, ownership_path, fencing_token } =
             ElectionServiceClient::new(connection).campaign(request).await?.into_inner();
         Ok(LockResponse { header, ownership_path, fencing_token })
     }
 
-    /// Returns the first answer. After a denial it keeps trying in the background until the session
+    /// Returns the first answer. After an error it keeps trying in the background until the session
     /// ends, because the heartbeats would otherwise keep a place that nobody uses.
     async fn leave(self, session: Session, request: UnlockRequest) -> Result<()> {
         let left = self.try_leave(&session, &request).await;
-        if left.as_ref().is_err_and(Error::is_denial) {
+        if left.as_ref().is_err_and(|why| why.reason != Reason::InvalidPath) {
             runtime::spawn(async move {
                 while timeout(DENIED_PAUSE, session.life().ended()).await.is_err() {
-                    if !self.try_leave(&session, &request).await.is_err_and(|why| why.is_denial()) {
+                    if self.try_leave(&session, &request).await.is_ok() {
                         break;
                     }
                 }
@@ -66,6 +69,8 @@ impl Service {
                 ElectionServiceClient::new(connection).resign(request).await?.into_inner().header
             })
         };
+        // An attempt is given up early, because a proxy may have sent it to a silent server.
+        let session = session.with_timeout(ATTEMPT_MAX.min(session.session_timeout() / 2));
         loop {
             match session.call_on_each_link(once).await {
                 Ok(header) => {
@@ -90,10 +95,10 @@ pub(crate) struct Claim {
     service: Service,
     /// None once it has left.
     leaving: Option<UnlockRequest>,
-    /// Whether the server denied the request to enter the queue. Such a claim tries only once to
+    /// Whether a server refused the only attempt to enter the queue. Such a claim tries only once to
     /// leave. Otherwise every attempt of a client without access would leave one more task retrying
     /// in the background.
-    was_denied_entry: bool,
+    was_refused_entry: bool,
     /// Empty until it is granted.
     pub place: LockResponse,
     /// Exists while the program holds the place.
@@ -129,25 +134,35 @@ impl Claim {
                 session: session.for_background().with_timeout(ENDLESS),
                 service,
                 leaving: Some(UnlockRequest { name, claim_id, ..Default::default() }),
-                was_denied_entry: false,
+                was_refused_entry: false,
                 place: LockResponse::default(),
                 hold: None,
             };
+            let attempts_count = AtomicU32::new(0);
             let enter = |connection, header| {
+                attempts_count.fetch_add(1, Relaxed);
                 let wait_timeout_ms = left().map(|left| left.as_micros().div_ceil(1000) as i64);
                 let header = Some(header);
-                let request = LockRequest { header, claim_id, wait_timeout_ms, ..request.clone() };
-                async move { service.enter(connection, request).await.map_err(mark_busy) }
+                let request = LockRequest {
+                    header,
+                    claim_id,
+                    wait_timeout_ms,
+                    keep_place: true,
+                    ..request.clone()
+                };
+                async move {
+                    bounded(service.enter(connection, request)).await.map_err(error_of_attempt)
+                }
             };
             let patient = session.with_timeout(left().map_or(ENDLESS, |left| left + grace));
             let entered = select! {
                 entered = patient.call_on_each_link(enter) => entered,
                 never = own_holds.follow(&request.name) => match never {},
             };
-            claim.was_denied_entry = entered.as_ref().is_err_and(Error::is_denial);
+            claim.was_refused_entry =
+                attempts_count.into_inner() == 1 && entered.as_ref().is_err_and(refuses_entry);
             claim.place = match entered {
                 Err(error) if error.reason == Reason::NoNode || is_outdated(&error) => continue,
-                Err(error) if error.reason == Reason::Timeout && until.is_none() => continue,
                 entered => entered.map_err(|error| outage_unless_busy(error, &request.name))?,
             };
             let ownership_path = claim.place.ownership_path.clone();
@@ -204,26 +219,35 @@ impl Claim {
                 return Ok(Some(watch));
             }
             Err(error) if !error.is_refusal() => return Err(error),
-            // The watch was refused, or does not show the place. The place may be gone or only
-            // unreadable. The following get tells the two cases apart.
+            // The watch was refused, or does not show the place, so the place is read.
             _ => {}
         }
         let request = GetRequest { path: path.clone(), without_data: true, ..Default::default() };
         match self.session.get(request).await {
             Ok(node) if !is_place(node.stat) => Err(Error::no_node(path, "was deleted")),
-            Err(error) if !error.is_refusal() => Err(error),
+            Err(error) if !error.is_refusal() && !error.is_hidden() => Err(error),
             _ => Ok(None),
         }
     }
 }
 
-/// Marks the error of a Lock or Campaign rpc as busy if the server has answered that other clients
-/// hold the lock.
-fn mark_busy(mut error: Error) -> Error {
-    if error.reason == Reason::Timeout && !error.retriable() {
-        error.metadata.insert("busy".into(), "true".into());
+/// Converts the error of a Lock or Campaign rpc. Only a TIMEOUT that is not retriable says that
+/// others hold the lock. Any other TIMEOUT, and an error of the server's own reads, says nothing
+/// about the lock, so the call is repeated with the same claim.
+fn error_of_attempt(mut error: Error) -> Error {
+    match error.reason {
+        Reason::Timeout if !error.retriable() => {
+            error.metadata.insert("busy".into(), "true".into());
+            error
+        }
+        Reason::Timeout | Reason::Compacted => Error::no_server(error.message),
+        _ => error,
     }
-    error
+}
+
+/// Reports whether a server has refused a Lock or Campaign for its credentials or its arguments.
+fn refuses_entry(error: &Error) -> bool {
+    error.is_denial() || matches!(error.reason, Reason::InvalidArgument | Reason::TooLarge)
 }
 
 /// Turns a TIMEOUT that is not marked as busy into NO_SERVER, so that the caller does not mistake
@@ -253,9 +277,9 @@ impl Drop for Claim {
     fn drop(&mut self) {
         if let Some(request) = self.leaving.take() {
             let (service, session, guard) = (self.service, self.session.clone(), ExitGuard::new());
-            let was_denied_entry = self.was_denied_entry;
+            let was_refused_entry = self.was_refused_entry;
             runtime::spawn(async move {
-                let left = if was_denied_entry {
+                let left = if was_refused_entry {
                     service.try_leave(&session, &request).await
                 } else {
                     service.leave(session, request).await

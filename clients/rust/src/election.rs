@@ -13,6 +13,7 @@ use tokio_stream::{Stream, StreamExt};
 
 use crate::claim::Service;
 use crate::connection::next;
+use crate::silence::bounded;
 use crate::succession::Succession;
 use crate::v1::election_service_client::ElectionServiceClient;
 use crate::v1::{
@@ -91,7 +92,7 @@ impl Leadership {
     pub async fn proclaim(&self, data: impl Into<Vec<u8>>) -> Result<()> {
         let path = self.ownership_path();
         let set = self.session.transaction().when(self.guard()).set(path, data);
-        if set.commit().await?.compared_true {
+        if set.commit_plainly().await?.compared_true {
             return Ok(());
         }
         Err(Error::no_node(path, "was deleted: the leadership has ended"))
@@ -197,7 +198,7 @@ async fn read_leaders(
     // OVERLOADED is returned as a result instead of an error, because `call_on_each_link` would
     // retry it too soon.
     let attempt = |connection, header| async move {
-        let Err(error): Result<Infallible> = read(connection, header).await;
+        let Err(error): Result<Infallible> = bounded(read(connection, header)).await;
         if error.reason == Reason::Overloaded {
             return Ok(error);
         }

@@ -55,14 +55,18 @@ reasons! {
     Timeout = "TIMEOUT",
     WrongCluster = "WRONG_CLUSTER",
     ConfigInProgress = "CONFIG_IN_PROGRESS",
+    /// The transaction was applied, but the connection broke, and its reads were too large for the
+    /// servers to keep. Do not run it again.
+    ResponseLost = "RESPONSE_LOST",
     /// No server answers.
     NoServer = "NO_SERVER",
     /// The session was closed by [`crate::Session::close`].
     Closed = "CLOSED",
+    /// The endpoint does not know the rpc of a [`crate::Session::call`].
     Unimplemented = "UNIMPLEMENTED",
     /// A reason that only newer servers know.
     Unknown = "UNKNOWN",
-    /// A condition of [`crate::Transaction::commit_or_fail`] did not hold.
+    /// A lock's guard, or a condition of [`crate::Transaction::commit_or_fail`], did not hold.
     CompareFailed = "COMPARE_FAILED",
 }
 
@@ -109,6 +113,21 @@ impl Error {
         Self::new(Reason::Unimplemented, Code::Unimplemented, message)
     }
 
+    pub(crate) fn compare_failed() -> Self {
+        let message = "a condition of the transaction does not hold";
+        Self::new(Reason::CompareFailed, Code::FailedPrecondition, message)
+    }
+
+    /// Returns the error for an rpc that this crate has chosen. Every server has these rpcs, so
+    /// UNIMPLEMENTED comes from a proxy that has lost its route.
+    pub(crate) fn of_own_call(self) -> Self {
+        if self.reason != Reason::Unimplemented {
+            return self;
+        }
+        let colon = if self.message.is_empty() { "" } else { ": " };
+        Self::no_server(format!("the call did not reach a Pando server{colon}{}", self.message))
+    }
+
     pub(crate) fn timeout(last: Option<Self>) -> Self {
         let why = last.map_or(String::new(), |last| format!(": {last}"));
         Self::new(Reason::Timeout, Code::DeadlineExceeded, format!("not answered in time{why}"))
@@ -146,9 +165,8 @@ impl Error {
 
     /// Reports whether every other server would return the same error.
     pub(crate) fn is_final(&self) -> bool {
-        use Reason::{NoServer, SessionMoved, Unimplemented, WrongCluster};
-        !matches!(self.reason, NoServer | WrongCluster | SessionMoved | Unimplemented)
-            && !self.retriable()
+        use Reason::{NoServer, SessionMoved, WrongCluster};
+        !matches!(self.reason, NoServer | WrongCluster | SessionMoved) && !self.retriable()
     }
 
     /// Reports whether the server has no room for a request now, but may have later.
@@ -159,6 +177,11 @@ impl Error {
     /// Reports whether the caller is shut out, until it gets access or other identities.
     pub(crate) fn is_denial(&self) -> bool {
         matches!(self.reason, Reason::PermissionDenied | Reason::Unauthenticated)
+    }
+
+    /// Reports whether a node's ACL has denied a read or a watch, as opposed to its namespace.
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.reason == Reason::PermissionDenied && !self.says("about_namespace")
     }
 
     /// Reports whether an object that outlives its session can start again after this error.
@@ -184,7 +207,8 @@ impl fmt::Display for Error {
 
 impl std::error::Error for Error {}
 
-/// Without an ErrorInfo, the error is usually the connection's, and becomes NO_SERVER.
+/// Without Pando's ErrorInfo, the status is that of a proxy or of the transport, and becomes
+/// NO_SERVER. Only UNIMPLEMENTED is kept, because a server may lack an rpc that a program calls.
 impl From<Status> for Error {
     fn from(status: Status) -> Self {
         if let Some(info) = status.get_details_error_info().filter(|info| info.domain == "pando") {
@@ -197,12 +221,12 @@ impl From<Status> for Error {
                 metadata,
             };
         }
-        let reason = match status.code() {
-            Code::Unimplemented => Reason::Unimplemented,
-            Code::InvalidArgument => Reason::InvalidArgument,
-            _ => return Self::no_server(chain(&status)),
-        };
-        Self::new(reason, status.code(), status.message())
+        match status.code() {
+            Code::Unimplemented => {
+                Self::new(Reason::Unimplemented, status.code(), status.message())
+            }
+            _ => Self::no_server(chain(&status)),
+        }
     }
 }
 

@@ -90,13 +90,9 @@ impl<'a> Failover<'a> {
                 life.log(Level::Warn, format!("SUSPENDED: {address}: {error}"));
                 life.emit(Event::Suspended);
             }
-            let pause = self.search.fail(address, error.clone());
+            let pause = self.search.fail(address, error);
             life.set_problem(Some(self.search.to_string()));
             let Some(pause) = pause else { continue };
-            let needs_root = life.id() == 0 && life.config.options.root().is_some();
-            if needs_root && self.search.all_failed_with(Reason::Unimplemented) {
-                return error;
-            }
             self.follow_restore();
             sleep(pause).await;
             self.search.update(self.resolver.resolve().await);
@@ -133,7 +129,7 @@ impl<'a> Failover<'a> {
                 Err(Error::no_server(message))
             }
         };
-        end.map_err(|error| credentials.explain(error))
+        end.map_err(|error| credentials.explain(error.of_own_call()))
     }
 
     /// Returns the credentials for an attempt. An unusable file is a final error only for the first
@@ -198,7 +194,7 @@ impl<'a> Failover<'a> {
                 let Ok(credentials) = supply.ask(patience).await else { break };
                 let answer = timeout(patience, probe(life, &address, &credentials)).await;
                 let Ok(Ok(channel)) = answer else { continue };
-                // A move cancels the calls on the old server, and a waiter would lose its place.
+                // A move cancels the calls on the old server, and a bare Lock may lose its place.
                 if !life.signer().is_queued() && !life.is_closing() {
                     return Move { address, credentials, channel };
                 }
@@ -261,17 +257,15 @@ async fn attach<'a>(
     Ok(link)
 }
 
-/// Fails with UNIMPLEMENTED for an older server, which would ignore the session's root.
+/// Connects to `address`, and lets the server check the session's root.
 async fn connect(life: &Life, address: &Address, credentials: &Credentials) -> Result<Channel> {
     let channel = address.connect(credentials.tls.as_ref()).await?;
     if life.config.options.root().is_none() {
         return Ok(channel);
     }
     let mut client = NamespaceServiceClient::new(credentials.sign(life, &channel));
-    match client.get_root(v1::GetRootRequest::default()).await.map_err(Error::from) {
-        Err(error) if error.reason == Reason::Unimplemented => Err(Error::outdated("the root")),
-        answer => answer.map(|_| channel),
-    }
+    client.get_root(v1::GetRootRequest::default()).await?;
+    Ok(channel)
 }
 
 /// Succeeds if the server belongs to the session's ensemble, and has caught up with its leader.

@@ -53,6 +53,10 @@ impl Inbox {
         unread.lagging
     }
 
+    pub fn has_ended(&self) -> bool {
+        self.unread.lock().unwrap().end.is_some()
+    }
+
     pub fn end(&self, why: Error) {
         let mut unread = self.unread.lock().unwrap();
         unread.end = Some(Box::new(why));

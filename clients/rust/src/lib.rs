@@ -37,6 +37,7 @@ mod resolver;
 mod runtime;
 mod search;
 mod session;
+mod silence;
 mod source;
 mod subtree;
 mod succession;

@@ -19,6 +19,7 @@ use crate::events::{Event, Events};
 use crate::exit::ExitGuard;
 use crate::logging::log;
 use crate::own_holds::OwnHolds;
+use crate::silence::SilenceLimit;
 use crate::v1;
 use crate::v1::latest::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
@@ -54,6 +55,10 @@ pub(crate) struct Life {
     pub closing: Notify,
     /// Notified when a server has denied a request, so that the identities are asked for again.
     pub denied: Notify,
+    /// Notified when the session's server has said that it has no leader, so that the link ends.
+    pub leaderless: Notify,
+    /// The limit outlives the links, because reaching it ends one.
+    pub pipeline_silence: SilenceLimit,
     /// How often denials have made it ask for the identities, whatever the outcome was.
     pub renewals_count: AtomicU64,
     /// Changes when a connection is made or lost, and when the session ends.
@@ -88,6 +93,8 @@ impl Life {
             own_holds: OwnHolds::default(),
             closing: Notify::new(),
             denied: Notify::new(),
+            leaderless: Notify::new(),
+            pipeline_silence: SilenceLimit::default(),
             renewals_count: AtomicU64::new(0),
             turned: watch::Sender::new(()),
             lease: watch::Sender::new(Instant::now() + pause + options.connect_timeout),

@@ -13,8 +13,9 @@ use tonic::transport::Channel;
 
 use crate::connection::{Connection, next, tree};
 use crate::life::Life;
+use crate::silence::{SilenceLimit, fell_silent};
 use crate::v1::session_service_client::SessionServiceClient;
-use crate::v1::{self, Consistency, SessionState};
+use crate::v1::{self, SessionState};
 use crate::{Error, Reason, Result};
 
 /// KeepAlives per session timeout. A server that does not answer one within a sixth of the timeout
@@ -26,11 +27,9 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
-/// The limit on the silence of a WatchMany, after which it is opened again. Heartbeats are not
-/// enough, because a proxy may send them to a different server. The limit is at least half of the
-/// session's timeout, and doubles whenever it is reached, so that a large message still gets
-/// through a slow network.
-const WATCH_SILENCE_MAX: Duration = Duration::from_secs(30);
+/// A WatchMany that is silent for this long, or for half of the session's timeout if that is longer,
+/// is opened again.
+const WATCH_SILENCE_BASE: Duration = Duration::from_secs(30);
 
 pub(crate) struct Link<'a> {
     life: &'a Life,
@@ -62,6 +61,7 @@ impl<'a> Link<'a> {
             Err(error) = receive(life, &mut responses) => error,
             Err(error) = keep_alive(life, &connection) => error,
             Err(error) = watch(life, &connection) => error,
+            () = life.leaderless.notified() => Error::no_server("the server knows no leader"),
         }
     }
 }
@@ -76,9 +76,7 @@ async fn send(life: &Life, requests: mpsc::Sender<v1::PipelineRequest>) {
         };
         let mut header = life.header();
         header.first_outstanding_request_id = batch.first_outstanding;
-        if batch.linearizable {
-            header.consistency = Consistency::Linearizable.into();
-        }
+        header.set_consistency(batch.consistency);
         let request = v1::PipelineRequest { header: Some(header), operations: batch.operations };
         if requests.send(request).await.is_err() {
             pending::<()>().await; // receive gets the error
@@ -86,12 +84,27 @@ async fn send(life: &Life, requests: mpsc::Sender<v1::PipelineRequest>) {
     }
 }
 
+/// Fails if the server owes answers, and is silent for half of the session's timeout.
 async fn receive(
     life: &Life,
     responses: &mut Streaming<v1::PipelineResponse>,
 ) -> Result<std::convert::Infallible> {
+    let base = life.timeout() / 2;
     loop {
-        let response = next(responses).await?;
+        let limit = life.pipeline_silence.of(base);
+        let silence = async {
+            life.backlog.awaits_answer().await;
+            sleep(limit).await;
+        };
+        let response = select! {
+            biased;
+            response = next(responses) => response?,
+            () = silence => {
+                life.pipeline_silence.double();
+                return Err(fell_silent(limit));
+            }
+        };
+        life.pipeline_silence.reset();
         life.watches.precede(&response.header.unwrap_or_default()).await;
         life.heard(response.header);
         life.backlog.answer(response)?;
@@ -156,7 +169,7 @@ async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infa
 
 /// Runs the WatchMany stream, from when the session first has a watch.
 async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
-    let mut silence_max = WATCH_SILENCE_MAX.max(life.timeout() / 2);
+    let silence = SilenceLimit::default();
     loop {
         let (requests, stream) = mpsc::channel(1);
         let first = life.watches.next_request().await;
@@ -171,12 +184,9 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
         };
         let end = select! {
             never = send => never,
-            end = read_watches(life, connection, stream, silence_max) => end,
+            end = read_watches(life, connection, stream, &silence) => end,
         };
         match end {
-            Err(error) if error.reason == Reason::Unimplemented => {
-                life.watches.end_all(&Error::outdated("the watches"));
-            }
             Err(error) if !should_reopen(&error) => return Err(error),
             Err(_) => {
                 life.watches.disconnected();
@@ -184,7 +194,7 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
             }
             Ok(()) => {
                 life.watches.disconnected();
-                silence_max *= 2;
+                silence.double();
             }
         }
     }
@@ -195,14 +205,19 @@ async fn read_watches(
     life: &Life,
     connection: &Connection,
     requests: mpsc::Receiver<v1::WatchManyRequest>,
-    silence_max: Duration,
+    silence: &SilenceLimit,
 ) -> Result<()> {
+    let base = WATCH_SILENCE_BASE.max(life.timeout() / 2);
     let mut client = tree(connection);
     let call = client.watch_many(ReceiverStream::new(requests));
-    let Ok(opened) = timeout(silence_max, call).await else { return Ok(()) };
+    let Ok(opened) = timeout(silence.of(base), call).await else { return Ok(()) };
     let mut stream = opened?.into_inner();
-    while let Ok(response) = timeout(silence_max, next(&mut stream)).await {
+    let mut has_answered = false;
+    while let Ok(response) = timeout(silence.of(base), next(&mut stream)).await {
         let response = response?;
+        if std::mem::replace(&mut has_answered, true) {
+            silence.reset();
+        }
         life.heard(response.header);
         for error in response.ended.iter().filter_map(|ended| ended.error.clone()) {
             life.heard_error(&error.into());

@@ -139,7 +139,8 @@ impl Lock {
         &self.ownership_path
     }
 
-    /// Returns the condition for transactions that holds for as long as the place exists.
+    /// Returns the condition for transactions that holds for as long as the place exists. If it is
+    /// false, a transaction without an else branch fails with COMPARE_FAILED.
     pub fn guard(&self) -> Compare {
         equals(&self.ownership_path, CompareSubject::CreateRevision, self.fencing_token)
     }
@@ -167,8 +168,8 @@ impl Lock {
         }
     }
 
-    /// Gives the place up. May be repeated, and does nothing after a loss. After TIMEOUT or a
-    /// denial, the release continues in the background.
+    /// Gives the place up. May be repeated, and does nothing after a loss. After an error, the
+    /// release is repeated in the background until it is done or the session has ended.
     pub async fn release(&self) -> Result<()> {
         stop_holding(&self.state, State::Releasing { _guard: ExitGuard::new() });
         let mut changes = self.state.subscribe();

@@ -113,6 +113,7 @@ impl Registration {
     }
 
     /// Deletes the node if it is this registration's own. That of a lost session is left to expire.
+    /// After an error, the deletion is repeated in the background.
     pub async fn close(&self) -> Result<()> {
         self.keeper.status.send_modify(|status| status.closing = true);
         let mut changes = self.keeper.status.subscribe();
@@ -168,10 +169,17 @@ impl Keeper {
                 status.closing = true;
             }),
         }
-        let deleted = self.delete().await;
+        let mut deleted = self.delete().await;
         self.status.send_modify(|status| {
-            (status.own, status.closed, status.exit_guard) = (None, Some(deleted), None);
+            (status.closed, status.exit_guard) = (Some(deleted.clone()), None);
         });
+        drop(first);
+        // The session's heartbeats would keep the node alive. The end of the session ends this loop.
+        while deleted.is_err() {
+            sleep(REFUSED_PAUSE).await;
+            deleted = self.delete().await;
+        }
+        self.status.send_modify(|status| status.own = None);
     }
 
     async fn live(
@@ -192,9 +200,9 @@ impl Keeper {
                     let so_far = sessions.renewals_count().unwrap_or(0);
                     final_from = Some(so_far + RENEWALS_BEFORE_WITHDRAWAL);
                 }
-                if final_from.take_if(|count| renewals >= *count).is_some() {
-                    // If this fails, the node stays until `close` tries again or its session ends.
-                    let _ = self.delete().await;
+                if final_from.is_some_and(|count| renewals >= count) && self.delete().await.is_ok()
+                {
+                    final_from = None;
                 }
             }
             sessions.recover(error, first.is_none()).await?;
@@ -225,42 +233,74 @@ impl Keeper {
             Result::Ok(())
         };
         let target = WatchTarget { with_data: false, ..watch_node(&self.path) };
-        let mut watch = match session.watch_state(target).await {
-            // The server has refused the watch, so poll instead: each attempt to get the watch also
-            // reads the node, and restores it if necessary.
-            Err(error) if error.is_refusal() && first.is_none() => {
-                settle(self.read(session).await?).await?;
-                return Err(error);
-            }
-            watch => watch?,
-        };
-        let stat = watch.initial.first().and_then(|node| node.stat);
-        if first.is_some() {
-            while let Err(error) = self.create(session, left_by(stat)).await {
-                if !self.waits || error.reason != Reason::NodeExists {
+        loop {
+            let mut watch = match session.watch_state(target.clone()).await {
+                // A session may always watch its own node, so a hidden one is another's. Until a
+                // watch is possible, each attempt to get one also tries to create the node.
+                Err(error)
+                    if error.is_hidden()
+                        || error.reason == Reason::Overloaded && first.is_some() =>
+                {
+                    if first.is_some() {
+                        self.create_first(session, None, first).await?;
+                    } else {
+                        settle(None).await?;
+                    }
+                    sleep(REFUSED_PAUSE).await;
+                    continue;
+                }
+                // The server has no room for the watch, so each attempt to get it also reads the
+                // node, and restores it if necessary.
+                Err(error) if error.is_refusal() && first.is_none() => {
+                    settle(self.read(session).await?).await?;
                     return Err(error);
                 }
-                // A node that the session may not read sends no events, so this also polls.
-                timeout(REFUSED_PAUSE, watch.next_revisions()).await.ok().transpose()?;
+                watch => watch?,
+            };
+            let stat = watch.initial.first().and_then(|node| node.stat);
+            if first.is_some() {
+                self.create_first(session, left_by(stat), first).await?;
+            } else {
+                // An own node that is unreadable is replaced, because its ACL may name an earlier
+                // password.
+                let is_readable = stat.is_some() && self.read(session).await?.is_some();
+                settle(stat.filter(|_| is_readable)).await?;
+                self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
             }
-            first.take().map(|first| first.send(()));
-        } else {
-            settle(stat).await?;
-            self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
-        }
-        loop {
-            // Poll while the path does not have this registration's node. Another client's node may
-            // have an ACL that hides its deletion from the watch.
-            let patience = if self.status.borrow().is_present { ENDLESS } else { REFUSED_PAUSE };
-            let events = timeout(patience, watch.next_revisions()).await.ok().transpose()?;
-            let last = events.and_then(|mut events| events.pop());
-            let last = last.filter(|last| last.kind() != EventKind::Deleted);
-            settle(last.and_then(|last| last.stat)).await?;
+            loop {
+                let last = match watch.next_revisions().await {
+                    Err(error) if error.is_hidden() => break,
+                    events => events?.pop().filter(|last| last.kind() != EventKind::Deleted),
+                };
+                let stat = last.and_then(|last| last.stat);
+                if first.is_some() {
+                    self.create_first(session, left_by(stat), first).await?;
+                } else {
+                    settle(stat).await?;
+                }
+            }
         }
     }
 
-    /// Returns the node's Stat. Like a watch, it treats a node that the session may not read as
-    /// absent.
+    /// Tries to create the first node, and tells `first` if that succeeds. A path that is taken is
+    /// an error unless the registration waits.
+    async fn create_first(
+        &self,
+        session: &Session,
+        owner: Option<i64>,
+        first: &mut Option<oneshot::Sender<()>>,
+    ) -> Result<()> {
+        match self.create(session, owner).await {
+            Err(error) if self.waits && error.reason == Reason::NodeExists => Ok(()),
+            created => {
+                created?;
+                first.take().map(|first| first.send(()));
+                Ok(())
+            }
+        }
+    }
+
+    /// Returns the node's Stat, or None if it is missing or the session may not read it.
     async fn read(&self, session: &Session) -> Result<Option<Stat>> {
         let path = self.path.clone();
         match session.get(GetRequest { path, without_data: true, ..Default::default() }).await {
@@ -347,7 +387,7 @@ impl Keeper {
         };
         let is_own = equals(&self.path, CompareSubject::CreateRevision, create_revision);
         let replace = session.transaction().when(is_own).delete(&self.path).operation(create);
-        match replace.commit().await {
+        match replace.commit_plainly().await {
             // A session may always compare its own node, so a denial means that the node is another
             // client's.
             Err(error) if error.reason == Reason::PermissionDenied => Ok(None),
@@ -374,7 +414,7 @@ impl Keeper {
             return Ok(());
         };
         let own = equals(&self.path, CompareSubject::CreateRevision, create_revision);
-        match operation(session.transaction().when(own)).commit().await {
+        match operation(session.transaction().when(own)).commit_plainly().await {
             // The node ends with its session.
             Err(error) if matches!(error.reason, Reason::SessionExpired | Reason::Closed) => Ok(()),
             written => written.map(drop),

@@ -103,10 +103,6 @@ impl Search {
         self.failures.clear();
     }
 
-    pub fn all_failed_with(&self, reason: Reason) -> bool {
-        self.count(reason) == self.addresses.len()
-    }
-
     pub fn half_failed_with(&self, reason: Reason) -> bool {
         2 * self.count(reason) >= self.addresses.len().max(1)
     }

@@ -1,11 +1,21 @@
+use tokio::time::Instant;
+
 use crate::v1::transact_operation::Operation;
 use crate::v1::{self, Compare, CompareRelation, CompareSubject};
-use crate::{Error, Reason, Result, Session};
+use crate::{Error, Result, Session};
 
 /// Returns the condition that a number of a node has a value.
 pub(crate) fn equals(path: impl Into<String>, subject: CompareSubject, number: i64) -> Compare {
     let relation = CompareRelation::Equal.into();
     Compare { path: path.into(), subject: subject.into(), relation, number, data: None }
+}
+
+/// Reports whether a condition has the form of [`crate::Lock::guard`].
+fn is_guard(compare: &Compare) -> bool {
+    compare.subject() == CompareSubject::CreateRevision
+        && compare.relation() == CompareRelation::Equal
+        && compare.number > 0
+        && compare.path.rsplit_once('/').is_some_and(|(_, name)| name.starts_with("session-"))
 }
 
 /// Builds a transaction. If all conditions hold, it applies the operations before
@@ -22,6 +32,34 @@ impl Session {
     /// Returns a builder for a transaction.
     pub fn transaction(&self) -> Transaction {
         Transaction { session: self.clone(), request: Default::default(), in_else: false }
+    }
+
+    /// Runs `then_operations` if all compares are true, and else `else_operations`. If an operation
+    /// fails, none of them takes effect. Fails with COMPARE_FAILED if a lock's guard is false and
+    /// there are no `else_operations`. Any other false compare is reported in the response.
+    pub async fn transact(&self, request: v1::TransactRequest) -> Result<v1::TransactResponse> {
+        let guards: Vec<_> = request.compares.iter().filter(|one| is_guard(one)).cloned().collect();
+        let is_guarded = !guards.is_empty() && request.else_operations.is_empty();
+        let has_other_compares = guards.len() < request.compares.len();
+        let began = Instant::now();
+        let response = self.transact_plainly(request).await?;
+        if response.compared_true || !is_guarded {
+            return Ok(response);
+        }
+        // The response does not say which compare was false. A guard never becomes true again, so
+        // one that is true afterwards was true in the transaction.
+        if has_other_compares {
+            let session = self.with_timeout(self.timeout.saturating_sub(began.elapsed()));
+            let check = v1::TransactRequest { compares: guards, ..Default::default() };
+            let checked = session.transact_plainly(check).await.map_err(|mut error| {
+                error.metadata.remove("maybe_applied");
+                error
+            })?;
+            if checked.compared_true {
+                return Ok(response);
+            }
+        }
+        Err(Error::compare_failed())
     }
 }
 
@@ -85,7 +123,8 @@ impl Transaction {
         self
     }
 
-    /// Runs the transaction. `compared_true` of the response tells which operations ran.
+    /// Runs the transaction. `compared_true` of the response tells which operations ran. Fails with
+    /// COMPARE_FAILED if a lock's guard is false and no operation follows `otherwise`.
     pub async fn commit(self) -> Result<v1::TransactResponse> {
         self.session.transact(self.request).await
     }
@@ -93,11 +132,12 @@ impl Transaction {
     /// Is the same as `commit`, but fails with COMPARE_FAILED if a condition does not hold. The
     /// operations after `otherwise` have then been applied.
     pub async fn commit_or_fail(self) -> Result<v1::TransactResponse> {
-        let response = self.commit().await?;
-        if response.compared_true {
-            return Ok(response);
-        }
-        let message = "a condition of the transaction does not hold";
-        Err(Error::new(Reason::CompareFailed, tonic::Code::FailedPrecondition, message))
+        let response = self.commit_plainly().await?;
+        if response.compared_true { Ok(response) } else { Err(Error::compare_failed()) }
+    }
+
+    /// Runs the transaction, and reports every false condition in the response.
+    pub(crate) async fn commit_plainly(self) -> Result<v1::TransactResponse> {
+        self.session.transact_plainly(self.request).await
     }
 }

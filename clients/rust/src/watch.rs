@@ -3,7 +3,7 @@
 use std::collections::VecDeque;
 use std::future::{Future, poll_fn};
 use std::pin::Pin;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::task::{Context, Poll};
 
 use tokio_stream::{Stream, StreamExt};
@@ -43,8 +43,8 @@ impl Watch {
 
     /// Returns the next event, and waits for it if necessary. Returns None after the session was
     /// closed. An error is the last item: COMPACTED if changes that the watch needs have been
-    /// discarded, or the reason why the session has ended. Cancel safe: if the future is dropped,
-    /// no event is lost.
+    /// discarded, PERMISSION_DENIED if a change hides a node that it follows, or the reason why the
+    /// session has ended. Cancel safe: if the future is dropped, no event is lost.
     pub async fn next(&mut self) -> Option<Result<WatchEvent>> {
         StreamExt::next(self).await
     }
@@ -56,6 +56,11 @@ impl Watch {
 
     pub fn is_empty(&self) -> bool {
         self.len() == 0
+    }
+
+    /// Returns the watch's queue, which knows of the watch's end before any reader does.
+    pub(crate) fn inbox(&self) -> Weak<Inbox> {
+        Arc::downgrade(&self.inbox)
     }
 
     /// Returns all unread events, which are at least one whole revision.

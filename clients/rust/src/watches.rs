@@ -342,21 +342,16 @@ impl Watches {
         while !self.update(|state| state.passed(header)) && moved.changed().await.is_ok() {}
     }
 
-    /// Ends all watches, and forgets the stream.
-    pub fn end_all(&self, why: &Error) {
+    /// Ends all watches. Later ones fail with `end`.
+    pub fn finish(&self, end: &Error) {
         self.update(|state| {
+            state.end = Some(end.clone());
             state.stream = Stream::default();
             for key in state.entries.keys().copied().collect::<Vec<_>>() {
-                state.end(key, why.clone());
+                state.end(key, end.clone());
             }
         });
         self.moved.send_replace(());
-    }
-
-    /// Ends all watches. Later ones fail with `end`.
-    pub fn finish(&self, end: &Error) {
-        self.update(|state| state.end = Some(end.clone()));
-        self.end_all(end);
     }
 
     fn update<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {

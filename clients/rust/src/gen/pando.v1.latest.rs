@@ -819,6 +819,9 @@ pub struct CampaignRequest {
     /// See LockRequest.claim_id.
     #[prost(int64, tag = "5")]
     pub claim_id: i64,
+    /// See LockRequest.keep_place.
+    #[prost(bool, tag = "6")]
+    pub keep_place: bool,
 }
 /// Request to end a candidacy.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -1184,7 +1187,7 @@ pub struct TransactResponse {
     /// One result for each operation that ran, in order.
     #[prost(message, repeated, tag = "3")]
     pub results: ::prost::alloc::vec::Vec<TransactResult>,
-    /// This is the response to a retry, and the data that its reads returned was not kept.
+    /// Never set: a retry whose data is gone fails with RESPONSE_LOST.
     #[prost(bool, tag = "4")]
     pub data_omitted: bool,
 }
@@ -1587,9 +1590,11 @@ pub mod tree_service_client {
                 .insert(GrpcMethod::new("pando.v1.TreeService", "Delete"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists a node's children by name, in byte order, one page at a time. Each page is read at its
-        /// own revision. A child that exists throughout is listed exactly once.
-        /// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list).
+        /// Lists a node's children by name, in byte order, one page at a time. All pages show the children
+        /// as they were at the revision of the first page, on any server.
+        /// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list), BEHIND,
+        /// COMPACTED (the server cannot tell what the children were at that revision: list them again from
+        /// the first page).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn list(
@@ -1708,8 +1713,9 @@ pub mod tree_service_client {
         /// read, more than 10,000 nodes in all recursive operations together, or a response that could
         /// exceed 4 MiB. A false compare is not an error: the else_operations run.
         /// Ordering: linearizable; concurrent calls may be applied in either order.
-        /// Retries: safe with a session and a request id, but the response to a retry lacks the data of
-        /// its reads (data_omitted). Without them, a retry runs the transaction again.
+        /// Retries: safe with a session and a request id. A retry gets the whole first response, or fails
+        /// with RESPONSE_LOST if the data of its reads was too large to keep. Without a session and a
+        /// request id, a retry runs the transaction again.
         pub async fn transact(
             &mut self,
             request: impl tonic::IntoRequest<super::TransactRequest>,
@@ -1739,13 +1745,16 @@ pub mod tree_service_client {
         /// Events arrive in order of revision, each exactly once, without gaps from the start revision on.
         /// After a disconnect, the client resumes on any server at the last progress_revision plus one.
         /// While nothing changes, the server sends progress messages: about once a second, and at least
-        /// every 10 s. A change that matches several targets is one event. Events that the caller has no
-        /// permission to see are omitted.
+        /// every 10 s. A change that matches several targets is one event.
+        ///
+        /// The caller must be allowed to read the node of each target, if that node exists. Nodes below it
+        /// that the caller may not read have no events. If a change hides the node of a target, or a node
+        /// whose changes the watch has been reporting, the watch ends before that change's revision.
         ///
         /// Errors: INVALID_PATH; INVALID_ARGUMENT (no target, more than 10,000 targets, or start_revision
-        /// together with send_initial); COMPACTED (with oldest_revision: read the state again); NO_LEADER
-        /// (this server has had no leader for a while: resume on another); UNAVAILABLE (this server is
-        /// shutting down).
+        /// together with send_initial); PERMISSION_DENIED (with the path of the hidden node); COMPACTED
+        /// (with oldest_revision: read the state again); NO_LEADER (this server has had no leader for a
+        /// while: resume on another); UNAVAILABLE (this server is shutting down).
         /// Ordering: by revision; within a revision, in the order in which the changes were made.
         /// Retries: always safe.
         pub async fn watch(
@@ -2190,6 +2199,12 @@ pub struct LockRequest {
     /// one place.
     #[prost(int64, tag = "7")]
     pub claim_id: i64,
+    /// The place stays in the queue if the call is cancelled or its deadline passes. The caller gives
+    /// it up with Unlock, or by letting wait_timeout_ms pass. Such a call can be repeated at intervals
+    /// without a write, so that the caller does not wait for ever on a server that has fallen silent.
+    /// All attempts of a claim must agree on this field.
+    #[prost(bool, tag = "8")]
+    pub keep_place: bool,
 }
 /// Request to release a lock.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -2358,7 +2373,8 @@ pub mod lock_service_client {
         /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
         /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
-        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue
+        /// unless it is retried within 5 s, or has keep_place.
         /// An attempt that got no answer could enter the queue after the release. To prevent that,
         /// number the claims 1, 2, 3 and so on, and send the metadata "pando-claim-ids: ascending" with
         /// Unlock. That claim, and those 4,096 or more below it, then get no new place, but NO_NODE.

@@ -141,9 +141,10 @@ pub struct OperationError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum Consistency {
-    /// Same as LOCAL.
+    /// The state this server has applied, no older than the header's min_revision. A server that does
+    /// not serve, for example because it is cut off from the leader, fails with NO_LEADER.
     Unspecified = 0,
-    /// The state this server has applied, no older than the header's min_revision.
+    /// The same, but a server that is cut off answers too, so the state may be of any age.
     Local = 1,
     /// At least every write committed on any server when the request arrived. Costs one round trip
     /// between the servers.
@@ -300,7 +301,8 @@ pub enum Reason {
     NoLeader = 17,
     /// This server did not reach min_revision in time: try another server. \[UNAVAILABLE\]
     Behind = 18,
-    /// start_revision is older than the change log. \[OUT_OF_RANGE\]
+    /// The server does not have the changes since start_revision, or since the first page of a list.
+    /// \[OUT_OF_RANGE\]
     Compacted = 19,
     /// The server, or the session's share of its resources, is exhausted: retry later.
     /// \[RESOURCE_EXHAUSTED\]
@@ -311,6 +313,9 @@ pub enum Reason {
     WrongCluster = 22,
     /// Another membership change is in progress. \[FAILED_PRECONDITION\]
     ConfigInProgress = 23,
+    /// The request is a retry of a transaction that was applied, and the data that its reads returned
+    /// was too large to keep. Do not run the transaction again. \[DATA_LOSS\]
+    ResponseLost = 24,
 }
 impl Reason {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -343,6 +348,7 @@ impl Reason {
             Self::Timeout => "REASON_TIMEOUT",
             Self::WrongCluster => "REASON_WRONG_CLUSTER",
             Self::ConfigInProgress => "REASON_CONFIG_IN_PROGRESS",
+            Self::ResponseLost => "REASON_RESPONSE_LOST",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -372,6 +378,7 @@ impl Reason {
             "REASON_TIMEOUT" => Some(Self::Timeout),
             "REASON_WRONG_CLUSTER" => Some(Self::WrongCluster),
             "REASON_CONFIG_IN_PROGRESS" => Some(Self::ConfigInProgress),
+            "REASON_RESPONSE_LOST" => Some(Self::ResponseLost),
             _ => None,
         }
     }
@@ -2440,7 +2447,7 @@ pub struct TransactResponse {
     /// One result for each operation that ran, in order.
     #[prost(message, repeated, tag = "3")]
     pub results: ::prost::alloc::vec::Vec<TransactResult>,
-    /// This is the response to a retry, and the data that its reads returned was not kept.
+    /// Never set: a retry whose data is gone fails with RESPONSE_LOST.
     #[prost(bool, tag = "4")]
     pub data_omitted: bool,
 }
@@ -2599,8 +2606,8 @@ pub struct WatchEnded {
     #[prost(int64, tag = "1")]
     pub watch_id: i64,
     /// Absent: it was cancelled, or its last `once` target has had its event. Otherwise INVALID_PATH,
-    /// INVALID_ARGUMENT or COMPACTED as for Watch, OVERLOADED (the server has too many watches or
-    /// large reads), or TIMEOUT (the initial state was not read).
+    /// INVALID_ARGUMENT, PERMISSION_DENIED or COMPACTED as for Watch, OVERLOADED (the server has too
+    /// many watches or large reads), or TIMEOUT (the initial state was not read).
     #[prost(message, optional, tag = "2")]
     pub error: ::core::option::Option<OperationError>,
 }
@@ -3161,9 +3168,11 @@ pub mod tree_service_client {
                 .insert(GrpcMethod::new("pando.v1.TreeService", "Delete"));
             self.inner.unary(req, path, codec).await
         }
-        /// Lists a node's children by name, in byte order, one page at a time. Each page is read at its
-        /// own revision. A child that exists throughout is listed exactly once.
-        /// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list).
+        /// Lists a node's children by name, in byte order, one page at a time. All pages show the children
+        /// as they were at the revision of the first page, on any server.
+        /// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list), BEHIND,
+        /// COMPACTED (the server cannot tell what the children were at that revision: list them again from
+        /// the first page).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn list(
@@ -3273,8 +3282,9 @@ pub mod tree_service_client {
         /// read, more than 10,000 nodes in all recursive operations together, or a response that could
         /// exceed 4 MiB. A false compare is not an error: the else_operations run.
         /// Ordering: linearizable; concurrent calls may be applied in either order.
-        /// Retries: safe with a session and a request id, but the response to a retry lacks the data of
-        /// its reads (data_omitted). Without them, a retry runs the transaction again.
+        /// Retries: safe with a session and a request id. A retry gets the whole first response, or fails
+        /// with RESPONSE_LOST if the data of its reads was too large to keep. Without a session and a
+        /// request id, a retry runs the transaction again.
         pub async fn transact(
             &mut self,
             request: impl tonic::IntoRequest<super::TransactRequest>,
@@ -3304,13 +3314,16 @@ pub mod tree_service_client {
         /// Events arrive in order of revision, each exactly once, without gaps from the start revision on.
         /// After a disconnect, the client resumes on any server at the last progress_revision plus one.
         /// While nothing changes, the server sends progress messages: about once a second, and at least
-        /// every 10 s. A change that matches several targets is one event. Events that the caller has no
-        /// permission to see are omitted.
+        /// every 10 s. A change that matches several targets is one event.
+        ///
+        /// The caller must be allowed to read the node of each target, if that node exists. Nodes below it
+        /// that the caller may not read have no events. If a change hides the node of a target, or a node
+        /// whose changes the watch has been reporting, the watch ends before that change's revision.
         ///
         /// Errors: INVALID_PATH; INVALID_ARGUMENT (no target, more than 10,000 targets, or start_revision
-        /// together with send_initial); COMPACTED (with oldest_revision: read the state again); NO_LEADER
-        /// (this server has had no leader for a while: resume on another); UNAVAILABLE (this server is
-        /// shutting down).
+        /// together with send_initial); PERMISSION_DENIED (with the path of the hidden node); COMPACTED
+        /// (with oldest_revision: read the state again); NO_LEADER (this server has had no leader for a
+        /// while: resume on another); UNAVAILABLE (this server is shutting down).
         /// Ordering: by revision; within a revision, in the order in which the changes were made.
         /// Retries: always safe.
         pub async fn watch(
@@ -3952,7 +3965,8 @@ pub mod lock_service_client {
         /// Retries: safe. A session has one place in a lock's queue. A retry keeps waiting in that place,
         /// or returns the same token if the session already holds the lock. If a call is cancelled or its
         /// response is lost, the session keeps its place: retry the call, call Unlock, or end the session.
-        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue.
+        /// With a claim_id, all this holds for each claim, except that a cancelled call leaves the queue
+        /// unless it is retried within 5 s, or has keep_place.
         /// An attempt that got no answer could enter the queue after the release. To prevent that,
         /// number the claims 1, 2, 3 and so on, and send the metadata "pando-claim-ids: ascending" with
         /// Unlock. That claim, and those 4,096 or more below it, then get no new place, but NO_NODE.

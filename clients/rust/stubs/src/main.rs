@@ -18,7 +18,7 @@ type Fields = [(&'static str, &'static [&'static str])];
 /// The fields that messages have gained since their first release.
 const ADDED_FIELDS: &Fields = &[
     ("AddMemberRequest", &["becomes_voter"]),
-    ("CampaignRequest", &["claim_id"]),
+    ("CampaignRequest", &["claim_id", "keep_place"]),
     ("CreateNamespaceRequest", &["members_own_top_node", "members"]),
     ("DescribeResponse", &["other_holders", "holders_count"]),
     ("GetActivityResponse", &["clients", "paths"]),
@@ -29,7 +29,7 @@ const ADDED_FIELDS: &Fields = &[
     ),
     ("ListChangesResponse", &["newest_first", "log_bytes_max"]),
     ("LockPlace", &["mode", "permits"]),
-    ("LockRequest", &["mode", "permits", "claim_id"]),
+    ("LockRequest", &["mode", "permits", "claim_id", "keep_place"]),
     ("Member", &["becomes_voter"]),
     ("MemberStatus", &["health", "lost_data", "rejoined_ago_ms"]),
     ("Namespace", &["members_own_top_node"]),

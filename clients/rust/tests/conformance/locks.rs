@@ -57,7 +57,7 @@ async fn lock_excludes() {
     let lock = one.lock(&world.root).await.unwrap();
     lock.release().await.unwrap();
     lock.release().await.unwrap();
-    assert!(!one.transaction().when(lock.guard()).commit().await.unwrap().compared_true);
+    failed(one.transaction().when(lock.guard()).commit().await, Reason::CompareFailed);
     assert!(!lock.is_held() && timeout(Duration::ZERO, lock.lost()).await.is_err());
     world.end().await;
 }

@@ -65,7 +65,7 @@ async fn registration() {
     let hidden = other.with_default_acl(parse_acl(["world:anyone:a"]).unwrap());
     hidden.transaction().delete(path).create(path, "").commit().await.unwrap();
     eventually("the refusal", async || again.error().is_some()).await;
-    other.transaction().delete(path).commit().await.unwrap(); // without an event
+    other.transaction().delete(path).commit().await.unwrap();
     eventually("the node after a hidden one", async || again.is_registered()).await;
     session.close().await;
     eventually("the end of the successor", async || !exists(&other, path).await).await;

@@ -4,7 +4,7 @@ async fn objects(session: &pando::Session) -> pando::Result<()> {
     let lock = session.lock("/locks/report").await?; // or .shared(), .permits(3), .timeout(limit)
     let write = session.transaction().when(lock.guard()).create("/report", "done");
     tokio::select! {
-        written = write.commit_or_fail() => drop(written?), // CompareFailed without the lock
+        written = write.commit() => drop(written?), // CompareFailed without the lock
         why = lock.lost() => return Err(why),
     }
     lock.release().await?; // or drop it

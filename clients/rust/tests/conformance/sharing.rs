@@ -59,7 +59,7 @@ async fn root_refused() {
         ("a:1/x/../y", Reason::InvalidArgument, "not a valid path"),
         (&long, Reason::InvalidArgument, "not a valid path"),
         ("a/x", Reason::InvalidArgument, "HOST:PORT"),
-        (&old, Reason::Unimplemented, "upgrade the servers"),
+        (&old, Reason::NoServer, "did not reach a Pando server"),
     ] {
         let error = failed(Session::connect(Options::new([list])).await, reason);
         assert!(error.message.contains(says), "{error}");

@@ -1,0 +1,168 @@
+//! A call returns what has happened, or an error.
+
+use std::pin::pin;
+use std::time::Duration;
+
+use pando::v1::transact_result::Result as Applied;
+use pando::v1::{Consistency, GetRequest, ListRequest, RequestHeader, SetAclRequest, WalkRequest};
+use pando::{Change, Event, Options, Reason, Session, parse_acl};
+use tokio::time::timeout;
+
+use crate::world::{PATIENCE, World, eventually, exists, failed, soon, until};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Returns options with which a session outlasts a test without a heartbeat.
+fn patient(endpoint: &str) -> Options {
+    Options {
+        session_timeout: 120 * SECOND,
+        operation_timeout: 120 * SECOND,
+        ..Options::new([endpoint])
+    }
+}
+
+async fn set_acl(session: &Session, path: &str, entry: &str) {
+    let (path, acl) = (path.into(), parse_acl([entry]).unwrap());
+    session.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_resent_transaction_has_its_data_or_says_that_it_was_applied() {
+    let mut world = World::new().await;
+    let (front, job) = (world.front(1), format!("{}/job", world.root));
+    let session = world.connect(patient(&front)).await;
+    let other = world.connect(world.options()).await;
+    let mut take = async |data: Vec<u8>| {
+        session.node(&job).create(data).await.unwrap();
+        world.ask(&format!("mute {front}"));
+        let taken = tokio::spawn(session.transaction().get(&job).delete(&job).commit());
+        eventually("it is applied", async || !exists(&other, &job).await).await;
+        world.ask(&format!("cut {front}"));
+        taken.await.unwrap()
+    };
+    let small = take("work".into()).await.unwrap();
+    assert!(matches!(&small.results[0].result, Some(Applied::Get(got)) if got.data() == b"work"));
+    let lost = failed(take(vec![b'x'; 300 << 10]).await, Reason::ResponseLost);
+    assert!(lost.maybe_applied() && !lost.retriable());
+    assert!(lost.message.contains("was applied"), "{lost}");
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn children_begin_again_if_their_revision_is_forgotten() {
+    let mut world = World::new().await;
+    let server = world.ask("forgetful");
+    let session = world.connect(patient(server["direct"].as_str().unwrap())).await;
+    let tree = session.transaction().create("/t", "").create("/t/a", "").create("/t/b", "");
+    tree.create("/t/c", "").commit().await.unwrap();
+    let request = ListRequest { path: "/t".into(), page_size: 2, ..Default::default() };
+    let mut children = pin!(session.children(request));
+    // This polls the future once, which asks for the first page only.
+    tokio::select! {
+        biased;
+        _ = &mut children => panic!("it has not waited for the server"),
+        () = std::future::ready(()) => {}
+    }
+    session.node("/t").get().await.unwrap();
+    session.transaction().delete("/t/a").create("/t/z", "").commit().await.unwrap();
+    world.ask(&format!("compact {}", server["endpoint"].as_str().unwrap()));
+    let names: Vec<_> = children.await.unwrap().into_iter().map(|child| child.name).collect();
+    assert_eq!(names, ["b", "c", "z"]);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_server_without_a_majority_answers_only_local_reads() {
+    let mut world = World::new().await;
+    let options = patient(&world.endpoints()[0]);
+    let mut connect = async || world.connect(options.clone()).await.with_timeout(SECOND);
+    let (getter, asker, walker) = (connect().await, connect().await, connect().await);
+    let local = connect().await.with_timeout(PATIENCE);
+    world.kill(2);
+    world.kill(3);
+    let path = world.root.clone();
+    eventually("the refusal", async || getter.node(&path).get().await.is_err()).await;
+    let header =
+        Some(RequestHeader { consistency: Consistency::Local.into(), ..Default::default() });
+    local.get(GetRequest { header, path: path.clone(), ..Default::default() }).await.unwrap();
+    let mut events = asker.events();
+    failed(asker.leader(&path).await, Reason::Timeout);
+    until(&mut events, Event::Suspended, 5 * SECOND).await;
+    failed(walker.walk(WalkRequest { path, ..Default::default() }).await, Reason::Timeout);
+    world.heal();
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_a_false_guard_fails_a_commit() {
+    let mut world = World::new().await;
+    let (session, root) = (world.connect(world.options()).await, &world.root);
+    let lock = session.lock(format!("{root}/lock")).await.unwrap();
+    let write = |version| {
+        session.transaction().when_version(root, version).when(lock.guard()).set(root, "x")
+    };
+    assert!(!write(7).commit().await.unwrap().compared_true);
+    assert!(write(0).commit().await.unwrap().compared_true);
+    lock.release().await.unwrap();
+    failed(write(1).commit().await, Reason::CompareFailed);
+    failed(write(7).commit().await, Reason::CompareFailed);
+    assert!(!write(1).otherwise().get(root).commit().await.unwrap().compared_true);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hidden_node_is_deleted_from_a_cache_and_comes_back() {
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let path = &format!("{}/a", world.root);
+    session.node(path).create("1").await.unwrap();
+    let (cache, of_node) =
+        (session.cache(&world.root).await.unwrap(), session.cache(path).await.unwrap());
+    let (mut changes, mut watch) =
+        (cache.changes(), session.node(&world.root).watch_subtree().await.unwrap());
+    set_acl(&session, path, "world:anyone:wa").await;
+    let change = soon(changes.recv()).await.unwrap();
+    assert!(matches!(&change, Change::Deleted { old, .. } if old.path == *path), "{change:?}");
+    assert!(cache.error().is_none());
+    failed(soon(watch.next()).await.unwrap(), Reason::PermissionDenied);
+    failed(session.node(path).watch().await, Reason::PermissionDenied);
+    eventually("the denial", async || of_node.error().is_some()).await;
+    assert!(of_node.is_stale());
+
+    session.node(path).set("2").await.unwrap();
+    set_acl(&session, path, "world:anyone:r").await;
+    eventually("both follow", async || !cache.is_stale() && !of_node.is_stale()).await;
+    for cache in [cache, of_node] {
+        assert_eq!(cache.get(path).unwrap().data.as_deref(), Some(&b"2"[..]));
+    }
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_registration_waits_for_a_hidden_node_of_another() {
+    let mut world = World::new().await;
+    let session = world.connect(world.options()).await;
+    let acl = parse_acl(["world:anyone:a"]).unwrap();
+    let other = world.connect(world.options()).await.with_default_acl(acl);
+    let path = &format!("{}/ann", world.root);
+    other.node(path).create("").await.unwrap();
+    session.sync(Default::default()).await.unwrap();
+    failed(session.register(path, "").await, Reason::NodeExists);
+    let mut waiting = pin!(session.register_when_free(path, ""));
+    assert!(timeout(SECOND, &mut waiting).await.is_err());
+    other.node(path).delete().await.unwrap();
+    assert!(soon(waiting).await.unwrap().is_registered());
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_holder_follows_its_unreadable_place() {
+    let mut world = World::new().await;
+    let (session, other) =
+        (world.connect(world.options()).await, world.connect(world.options()).await);
+    let lock = session.lock(&world.root).await.unwrap();
+    set_acl(&session, lock.ownership_path(), "world:anyone:a").await;
+    other.node(lock.ownership_path()).delete().await.unwrap();
+    assert_eq!(soon(lock.lost()).await.reason, Reason::NoNode);
+    world.end().await;
+}

@@ -1,0 +1,149 @@
+//! A proxy that balances each call lets the heartbeats through, while other calls hang or fail.
+
+use std::time::Duration;
+
+use pando::v1::LeaderRequest;
+use pando::v1::election_service_client::ElectionServiceClient;
+use pando::{Event, Options, Reason, Session, Watch};
+use tokio::time::timeout;
+
+use crate::steered_proxy::SteeredProxy;
+use crate::world::{PATIENCE, World, eventually, failed, soon, until};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Returns a proxy and its ways: a server, and two fronts of that server that can fall silent.
+fn start(world: &mut World) -> (SteeredProxy, [String; 3]) {
+    let ways = [world.endpoints()[0].clone(), world.front(1), world.front(1)];
+    (SteeredProxy::start(&ways.each_ref().map(String::as_str)), ways)
+}
+
+fn lasting(seconds: u32) -> Options {
+    Options { session_timeout: seconds * SECOND, ..Options::default() }
+}
+
+async fn has_places(session: &Session, name: &str, count: usize) {
+    let places = async || session.node(name).linearizable().children().await;
+    eventually("the places", async || places().await.is_ok_and(|all| all.len() == count)).await;
+}
+
+/// Waits longer than a watch stream may be silent at first, but not twice as long.
+async fn next_data(watch: &mut Watch) -> Vec<u8> {
+    let event = timeout(55 * SECOND, watch.next()).await.expect("the watch is still silent");
+    event.unwrap().unwrap().data.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_silent_pipeline_is_replaced_although_its_caller_has_given_up() {
+    let mut world = World::new().await;
+    let (proxy, [server, front, _]) = start(&mut world);
+    proxy.steer("Pipeline", &front);
+    let session = proxy.connect(lasting(16)).await;
+    let mut events = session.events();
+    proxy.steer("Pipeline", &server);
+    world.ask(&format!("silence {front}"));
+    failed(session.with_timeout(SECOND).node(&world.root).set("lost").await, Reason::Timeout);
+    until(&mut events, Event::Reconnected, PATIENCE).await;
+    assert_eq!(session.node(&world.root).set("kept").await.unwrap().version, 1);
+    session.close().await;
+    world.end().await;
+}
+
+/// One test has all these calls, because each takes 20 or 30 s to notice the silence.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn long_calls_leave_a_silent_server() {
+    let mut world = World::new().await;
+    let (proxy, [server, front, second_front]) = start(&mut world);
+    for method in ["Lock", "Observe", "WatchMany"] {
+        proxy.steer(method, &front);
+    }
+    let holder = world.connect(Options { session_timeout: 60 * SECOND, ..world.options() }).await;
+    let (waiter, watcher) = (proxy.connect(lasting(60)).await, proxy.connect(lasting(60)).await);
+    let (name, config) = (format!("{}/lock", world.root), holder.node(&world.root));
+    let held = holder.lock(&name).data("holder").await.unwrap();
+    waiter.sync(Default::default()).await.unwrap();
+    let mut leaders = waiter.observe(&name);
+    assert_eq!(soon(leaders.next()).await.unwrap().unwrap().unwrap().data, b"holder");
+    let waiting = tokio::spawn(waiter.lock(&name).data("waiter").into_future());
+    has_places(&holder, &name, 2).await;
+    let queued_at = holder.sync(Default::default()).await.unwrap().header.unwrap().revision;
+    let mut watch = watcher.node(&world.root).watch().await.unwrap();
+
+    proxy.steer("Lock", &server);
+    proxy.steer("Observe", &server);
+    proxy.steer("WatchMany", &second_front);
+    world.ask(&format!("silence {front}"));
+    held.release().await.unwrap();
+    config.set("1").await.unwrap();
+    assert_eq!(next_data(&mut watch).await, b"1");
+    assert_eq!(soon(leaders.next()).await.unwrap().unwrap().unwrap().data, b"waiter");
+    let lock = soon(waiting).await.unwrap().unwrap();
+    assert!(lock.fencing_token() <= queued_at, "the waiter has lost its position");
+
+    // A healthy stream has reset the limit, which would otherwise be 60 s.
+    config.set("2").await.unwrap();
+    assert_eq!(next_data(&mut watch).await, b"2");
+    proxy.steer("WatchMany", &server);
+    world.ask(&format!("silence {second_front}"));
+    config.set("3").await.unwrap();
+    assert_eq!(next_data(&mut watch).await, b"3");
+    assert!(timeout(Duration::ZERO, leaders.next()).await.is_err(), "a leader was repeated");
+    tokio::join!(waiter.close(), watcher.close());
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_release_is_repeated_until_it_is_done() {
+    let mut world = World::new().await;
+    let (proxy, [server, front, _]) = start(&mut world);
+    let other = world.connect(world.options()).await;
+    let session = proxy.connect(lasting(16)).await.with_timeout(SECOND);
+    world.ask(&format!("silence {front}"));
+    for way in ["404", "403", &front] {
+        let lock = session.lock(&world.root).await.unwrap();
+        proxy.steer("Unlock", way);
+        failed(lock.release().await, Reason::Timeout);
+        proxy.steer("Unlock", &server);
+        has_places(&other, &world.root, 0).await;
+    }
+    session.with_timeout(PATIENCE).node(&world.root).get().await.unwrap();
+    session.close().await;
+    world.end().await;
+}
+
+/// Answers an rpc with 404 until `call` has tried it twice.
+async fn outlasts<T>(
+    proxy: &SteeredProxy,
+    server: &str,
+    method: &str,
+    call: impl IntoFuture<Output = pando::Result<T>>,
+) {
+    proxy.steer(method, "404");
+    let before = proxy.calls_count(method);
+    let mend = async {
+        eventually(method, async || proxy.calls_count(method) > before + 1).await;
+        proxy.steer(method, server);
+    };
+    tokio::join!(call.into_future(), mend).0.unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn own_calls_outlast_a_lost_route() {
+    let mut world = World::new().await;
+    let (proxy, [server, ..]) = start(&mut world);
+    let (session, root) = (proxy.connect(lasting(16)).await.with_timeout(PATIENCE), &world.root);
+    outlasts(&proxy, &server, "WatchMany", session.node(root).watch()).await;
+    outlasts(&proxy, &server, "Lock", session.lock(root)).await;
+    outlasts(&proxy, &server, "Leader", session.leader(root)).await;
+    outlasts(&proxy, &server, "Observe", async { session.observe(root).next().await.unwrap() })
+        .await;
+
+    proxy.steer("Leader", "404");
+    let generic = session.call(|connection, header| async move {
+        let request = LeaderRequest { header: Some(header), name: root.clone() };
+        Ok(ElectionServiceClient::new(connection).leader(request).await?)
+    });
+    failed(generic.await, Reason::Unimplemented);
+    session.close().await;
+    world.end().await;
+}
