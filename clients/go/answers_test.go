@@ -5,13 +5,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
 
 	pando "pando.test/client"
@@ -165,6 +170,45 @@ func TestReadWithoutLeader(t *testing.T) {
 	must(session.Get(ctx, &pandov1.GetRequest{Path: w.root,
 		Header: &pandov1.RequestHeader{Consistency: pandov1.Consistency_CONSISTENCY_LOCAL}}))(t)
 	same(t, local.Load() > 0, true)
+}
+
+// A real server gives these errors too rarely, so interceptors fail the first call of each rpc.
+func TestPassingErrorsDoNotReachTheCaller(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	infos := map[string]*errdetails.ErrorInfo{
+		"Lock":   {Domain: "pando", Reason: "COMPACTED"},
+		"Unlock": {Domain: "pando", Reason: "WRONG_CLUSTER"},
+		"Observe": {Domain: "pando", Reason: "OVERLOADED",
+			Metadata: map[string]string{"retriable": "true"}},
+	}
+	var called sync.Map
+	fault := func(method string) error {
+		info := infos[path.Base(method)]
+		if _, again := called.Swap(method, nil); again || info == nil {
+			return nil
+		}
+		return must(status.New(codes.Unknown, "on purpose").WithDetails(info))(t).Err()
+	}
+	session := w.connect(pando.Options{
+		UnaryInterceptors: []grpc.UnaryClientInterceptor{func(ctx context.Context, method string,
+			request, response any, on *grpc.ClientConn, next grpc.UnaryInvoker,
+			options ...grpc.CallOption) error {
+			if err := fault(method); err != nil {
+				return err
+			}
+			return next(ctx, method, request, response, on, options...)
+		}},
+		StreamInterceptors: []grpc.StreamClientInterceptor{func(ctx context.Context,
+			stream *grpc.StreamDesc, on *grpc.ClientConn, method string, next grpc.Streamer,
+			options ...grpc.CallOption) (grpc.ClientStream, error) {
+			if err := fault(method); err != nil {
+				return nil, err
+			}
+			return next(ctx, stream, on, method, options...)
+		}}})
+	check(t, must(session.Lock(ctx, w.root, exclusive))(t).Release(ctx))
+	same(t, len(w.names(session)), 0)
+	same(t, must(pull(t, session.Observe(ctx, w.root))())(t), nil)
 }
 
 func TestFalseGuard(t *testing.T) {

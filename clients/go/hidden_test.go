@@ -41,7 +41,9 @@ func TestHiddenNode(t *testing.T) {
 
 	w.setACL(session, w.root, hidden)
 	same(t, cache.Stale(), true)
-	eventually(t, "it is denied", func() bool { return errors.Is(cache.Err(), pando.PermissionDenied) })
+	eventually(t, "it is denied", func() bool {
+		return errors.Is(cache.Err(), pando.PermissionDenied)
+	})
 	check(t, session.SetData(ctx, node, []byte("4")))
 	w.setACL(session, w.root, visible)
 	changes("CHANGED a 4")

@@ -46,8 +46,8 @@ type Lock struct {
 // call that fails never holds the lock.
 //
 // The context limits only the wait. The call fails with Timeout or Canceled when it ends, and with
-// Overloaded if 500 calls of the session wait already. The Timeout is also LockBusy if a server says
-// at the deadline that others hold the lock. The call waits up to 250 ms for that answer.
+// Overloaded if 500 calls of the session wait already. The Timeout is also LockBusy if a server
+// says at the deadline that others hold the lock. The call waits up to 250 ms for that answer.
 func (s *Session) Lock(ctx context.Context, path string, options LockOptions) (*Lock, error) {
 	return s.lock(ctx, path, options, false)
 }

@@ -29,7 +29,9 @@ type silenceLimit struct{ doublings atomic.Int32 }
 
 func (l *silenceLimit) of(least time.Duration) time.Duration { return least << l.doublings.Load() }
 
-func (l *silenceLimit) double() { l.doublings.Store(min(l.doublings.Load()+1, silenceDoublingsMax)) }
+func (l *silenceLimit) double() {
+	l.doublings.Store(min(l.doublings.Load()+1, silenceDoublingsMax))
+}
 
 func (l *silenceLimit) reset() { l.doublings.Store(0) }
 

@@ -9,13 +9,20 @@ import static pando.client.World.eventually;
 import static pando.client.World.ms;
 import static pando.client.World.options;
 
+import com.google.protobuf.Any;
+import com.google.rpc.ErrorInfo;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
+import io.grpc.protobuf.StatusProto;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -156,6 +163,64 @@ class AnswersTest {
     get.setHeader(RequestHeader.newBuilder().setConsistency(Consistency.CONSISTENCY_LOCAL));
     session.get(get.build());
     assertTrue(local.get() > 0);
+  }
+
+  /** Fails the first call of an rpc as a server would, without sending it. */
+  private static ClientInterceptor failsOnce(String rpc, String reason, boolean retriable) {
+    var info =
+        ErrorInfo.newBuilder()
+            .setDomain("pando")
+            .setReason(reason)
+            .putMetadata("retriable", String.valueOf(retriable));
+    var error =
+        StatusProto.toStatusException(
+            com.google.rpc.Status.newBuilder()
+                .setCode(Status.Code.UNKNOWN.value())
+                .addDetails(Any.pack(info.build()))
+                .build());
+    var failed = new AtomicBoolean();
+    return new ClientInterceptor() {
+      @Override
+      public <Q, A> ClientCall<Q, A> interceptCall(
+          MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
+        if (!rpc.equals(method.getBareMethodName()) || failed.getAndSet(true)) {
+          return next.newCall(method, options);
+        }
+        return new ClientCall<>() {
+          @Override
+          public void start(Listener<A> listener, Metadata headers) {
+            listener.onClose(error.getStatus(), error.getTrailers());
+          }
+
+          @Override
+          public void request(int count) {}
+
+          @Override
+          public void sendMessage(Q message) {}
+
+          @Override
+          public void halfClose() {}
+
+          @Override
+          public void cancel(String message, Throwable cause) {}
+        };
+      }
+    };
+  }
+
+  // A real server gives these errors too rarely.
+  @Test
+  void passingErrorsDoNotReachTheCaller() throws InterruptedException {
+    Session session =
+        world.connect(
+            options(world.ensemble.endpoints())
+                .interceptors(
+                    failsOnce("Lock", "COMPACTED", false),
+                    failsOnce("Unlock", "WRONG_CLUSTER", false),
+                    failsOnce("Observe", "OVERLOADED", true)));
+    session.lock(world.root).release();
+    assertEquals(List.of(), world.names(session));
+    assertEquals(Optional.empty(), session.observe(world.root).poll(PATIENCE));
   }
 
   @Test
