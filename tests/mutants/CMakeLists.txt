@@ -6,7 +6,7 @@ if(PANDO_SANITIZE OR PANDO_FUZZ OR NOT PANDO_GRPC)
 endif()
 
 set(mutated core/session core/machine core/watch core/raft storage/wal core/lifecycle core/admission
-  core/replica)
+  core/replica core/recipe)
 set(sources)
 foreach(module IN LISTS mutated)
   file(GLOB_RECURSE some CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/services/${module}/*.cc)

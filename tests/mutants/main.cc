@@ -68,6 +68,8 @@ constexpr Hunt kHunts[] = {
     {Mutant::kReadBeforeNoop, "read-before-noop", 300},
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},
     {Mutant::kMinRevisionIgnored, "min-revision-ignored", 120},
+    {Mutant::kCutOffServerAnswers, "cut-off-server-answers", 60},
+    {Mutant::kPageOfLaterRevision, "page-of-later-revision", 20},
     {Mutant::kLeasesCutShort, "leases-cut-short", 20},
     {Mutant::kLeaseGraceNotLogged, "lease-grace-not-logged", 60},
     {Mutant::kExpiryUnconfirmed, "expiry-unconfirmed", 250},
@@ -76,12 +78,14 @@ constexpr Hunt kHunts[] = {
     {Mutant::kLocalClockApplied, "local-clock-applied", 20},
     {Mutant::kMovedSessionWrites, "moved-session-writes", 20},
     {Mutant::kRetryAppliedTwice, "retry-applied-twice", 20},
+    {Mutant::kRetryLacksData, "retry-lacks-data", 60},
     {Mutant::kFifoBroken, "fifo-broken", 30},
     {Mutant::kEventsSkipped, "events-skipped", 120},
     {Mutant::kNamespaceEventLeaks, "namespace-event-leaks", 120},
     {Mutant::kStandInOfAnotherDeleted, "stand-in-of-another-deleted", 60},
     {Mutant::kPlacesShownToSorters, "places-shown-to-sorters", 60},
     {Mutant::kLateAttemptJoins, "late-attempt-joins", 60},
+    {Mutant::kKeptPlaceGivenUp, "kept-place-given-up", 60},
 };
 static_assert(std::size(kHunts) + 1 == static_cast<size_t>(Mutant::kCount));
 

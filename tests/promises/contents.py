@@ -124,3 +124,11 @@ def history(server, top, count=None, last=None):
             return changes
         finally:
             watch.kill()
+
+
+def take_job(caller, path):
+    """Gets and deletes a node as the session's request 1, and returns its data."""
+    taken = caller.ask("TreeService/Transact",
+                       header={"session_id": caller.session, "request_id": 1},
+                       then_operations=[{"get": {"path": path}}, {"delete": {"path": path}}])
+    return taken["results"][0]["get"].get("data")

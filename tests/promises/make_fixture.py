@@ -164,6 +164,14 @@ def write_kinds_of_version_14(server, top):
     server.pando("create", f"{top}/claims", f"{caller.session} {caller.token.hex()}")
 
 
+def write_kinds_of_version_15(server, top):
+    """A session's request 1 has taken a job. The node `worker` has the session's id and token."""
+    caller = api.Caller(server.ports[0]).with_session()
+    caller.ask("TreeService/Create", path=f"{top}/job", data=b"work")
+    contents.take_job(caller, f"{top}/job")
+    server.pando("create", f"{top}/worker", f"{caller.session} {caller.token.hex()}")
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -192,6 +200,7 @@ def store(top, name, count):
         write_kinds_of_version_12(servers[0], "/app/old")
         write_kinds_of_version_13(servers[0], "/app/old")
         write_kinds_of_version_14(servers[0], "/app/old")
+        write_kinds_of_version_15(servers[0], "/app/old")
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")),
                                "a snapshot")
@@ -222,6 +231,7 @@ def store(top, name, count):
         write_kinds_of_version_12(servers[0], "/app/new")
         write_kinds_of_version_13(servers[0], "/app/new")
         write_kinds_of_version_14(servers[0], "/app/new")
+        write_kinds_of_version_15(servers[0], "/app/new")
         describe(servers[0], killed, owners)
 
 

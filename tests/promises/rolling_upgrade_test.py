@@ -111,6 +111,16 @@ def refuses_an_unknown_recipe(server):
     return False
 
 
+def keeps_what_a_transaction_read(server):
+    """True from version 15 on."""
+    caller = api.Caller(server.ports[0]).with_session()
+    request = {"header": {"session_id": caller.session, "request_id": 1},
+               "then_operations": [{"get": {"path": "/"}}]}
+    caller.ask("TreeService/Transact", **request)
+    retry = caller.call("TreeService/Transact", **request)
+    return retry.reason == "OK" and "data" in retry.responses[0]["results"][0]["get"]
+
+
 # A check for a feature that the ensemble must not offer as long as one member runs the earlier
 # release. It is None for a release that has the present version of the state machine.
 takes_a_newer_request = {"0.1.0": takes_a_long_multi,
@@ -118,7 +128,7 @@ takes_a_newer_request = {"0.1.0": takes_a_long_multi,
                          "0.3.0": lets_a_session_remove_its_node,
                          "0.4.0": accepts_shared_data,
                          "0.5.0": refuses_an_unknown_recipe,
-                         "0.6.0": None}[os.environ["RELEASE"]]
+                         "0.6.0": keeps_what_a_transaction_read}[os.environ["RELEASE"]]
 
 
 def assert_old_version(server):

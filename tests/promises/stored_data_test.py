@@ -62,9 +62,12 @@ class StoredData(harness.TestCase):
             client.delete(f"{queue}/{place}")
             self.assertEqual(client.children(queue), [waiter])
 
-    def assert_claim_stays_released(self, server, path):
+    def session_in(self, server, path):
         session, token = server.pando("get", path).stdout.split()
-        caller = api.Caller(server.ports[0]).but(session=int(session), token=bytes.fromhex(token))
+        return api.Caller(server.ports[0]).but(session=int(session), token=bytes.fromhex(token))
+
+    def assert_claim_stays_released(self, server, path):
+        caller = self.session_in(server, path)
         self.assertEqual(caller.call("LockService/Lock", name=path, claim_id=7).reason, "NO_NODE")
 
     def assert_session_continues(self, server, top, session, password):
@@ -94,6 +97,9 @@ class StoredData(harness.TestCase):
                         self.assert_stand_in_goes_with_its_place(servers[-1], f"{top}/mixed")
                     if f"{top}/claims" in expected["nodes"]:
                         self.assert_claim_stays_released(servers[-1], f"{top}/claims")
+                    if f"{top}/worker" in expected["nodes"]:
+                        worker = self.session_in(servers[-1], f"{top}/worker")
+                        self.assertEqual(contents.take_job(worker, f"{top}/job"), b"work")
                     self.assert_session_continues(servers[-1], top, *session)
                 if expected.get("future_voter"):
                     listed = contents.pando(servers[0], "member", "ls", "-o", "json")

@@ -406,6 +406,7 @@ void Cluster::StartLockClients() {
   const bool is_mixed = seed_ % 4 == 3;
   for (int i = 0; i < (is_mixed ? 5 : 3); ++i) {
     LockClient::Habits habits{.uses_claims = rng_.Chance(300),
+                              .keeps_place = i != 0,
                               .stays_at_its_server = rng_.Chance(500),
                               .session_timeout = milliseconds(rng_.Between(1'500, 4'000)),
                               .deletes_path = is_mixed};
@@ -439,6 +440,8 @@ ClusterTotals Cluster::Run() {
   }
   mover_ = std::make_shared<SessionMover>(&context_, base::Rng(rng_.Next()));
   mover_->Start();
+  lister_ = std::make_shared<Lister>(&context_, base::Rng(seed_));
+  lister_->Start();
   if (seed_ % 3 == 0) StartTenants();
   StartLockClients();
   if (timings_differ_) schedule_.After(seconds(6), [this] { LowerTimingsButTheLeaders(); });
@@ -480,6 +483,7 @@ ClusterTotals Cluster::Run() {
   for (const auto& client : clients_) client->Stop();
   for (const auto& lane : lanes_) lane->Stop();
   mover_->Stop();
+  lister_->Stop();
   for (const auto& client : lock_clients_) client->Stop();
   for (const auto& tenant : tenants_) tenant->Stop();
   while (!Converged()) {

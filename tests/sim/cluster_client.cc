@@ -178,6 +178,12 @@ void ClusterClient::Compose(model::Command* command) {
     call.else_steps = {{Kind::kSet, a, data()}};
     transaction.then_operations = {model::Set{b, call.then_steps[0].data}};
     transaction.else_operations = {model::Set{a, call.else_steps[0].data}};
+    attempt_->reads_back =
+        server_->running() && server_->replica().machine().Supports(model::kKeptDataVersion);
+    if (attempt_->reads_back) {
+      transaction.then_operations.emplace_back(model::Get{b});
+      transaction.else_operations.emplace_back(model::Get{a});
+    }
     command->body = std::move(transaction);
   } else {
     // A node that is deleted automatically: with its session, or when its TTL expires.
@@ -292,6 +298,7 @@ void ClusterClient::Finish(const model::Reply* reply) {
       if (reply->ok() && record->changes == nullptr) {
         FailInvariant(attempt.call.name + ": acknowledged, and nothing was changed");
       }
+      if (attempt.reads_back) CheckReadBack(*reply);
     } else {
       CheckRead(*reply);
     }
@@ -306,6 +313,18 @@ void ClusterClient::Finish(const model::Reply* reply) {
   attempt_.reset();
   const base::Duration pause = milliseconds(context_->quick ? 20 : rng_.Between(20, 900));
   context_->schedule->After(pause, [self = shared_from_this()] { self->Next(); });
+}
+
+// The reply may be that to a retry.
+void ClusterClient::CheckReadBack(const model::Reply& reply) const {
+  const Call& call = attempt_->call;
+  if (reply.error.reason == Reason::kResponseLost) FailInvariant(call.name + ": its data is lost");
+  if (!reply.ok()) return;
+  const auto& result = std::get<model::TransactionResult>(reply.result);
+  const auto& steps = result.compared_true ? call.then_steps : call.else_steps;
+  if (result.results.back().data.Copy() != steps.front().data) {
+    FailInvariant(call.name + ": the reply lacks the data that the transaction has read");
+  }
 }
 
 void ClusterClient::CheckRead(const model::Reply& reply) const {

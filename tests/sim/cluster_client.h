@@ -49,7 +49,8 @@ class ClusterClient : public io::ReplySink, public std::enable_shared_from_this<
     int tries = 0;
     model::Revision acknowledged;  // context_->acknowledged when the call began
     model::Revision min_revision;
-    std::string path;  // for a read
+    std::string path;         // for a read
+    bool reads_back = false;  // Each branch of the transaction ends by reading what it has set.
   };
 
   void Send(io::Request request, base::Duration patience, Callback callback);
@@ -63,6 +64,7 @@ class ClusterClient : public io::ReplySink, public std::enable_shared_from_this<
   void Retry();
   void Finish(const model::Reply* reply);
   void CheckRead(const model::Reply& reply) const;
+  void CheckReadBack(const model::Reply& reply) const;
   Call::Outcome OutcomeOf(const model::Reply& reply) const;
   void Compose(model::Command* command);
   void LoseSession();

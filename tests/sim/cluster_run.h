@@ -14,6 +14,7 @@
 #include "sim/cluster.h"
 #include "sim/cluster_client.h"
 #include "sim/lane_writer.h"
+#include "sim/lister.h"
 #include "sim/lock_client.h"
 #include "sim/multiplexed_watcher.h"
 #include "sim/network.h"
@@ -138,6 +139,7 @@ class Cluster {
   std::unique_ptr<MultiplexedWatcher> multiplexed_;
   std::vector<std::shared_ptr<LaneWriter>> lanes_;
   std::shared_ptr<SessionMover> mover_;
+  std::shared_ptr<Lister> lister_;
   std::vector<std::shared_ptr<LockClient>> lock_clients_;
   std::vector<std::shared_ptr<Tenant>> tenants_;
   std::vector<std::unique_ptr<TenantWatcher>> tenant_watchers_;

@@ -81,7 +81,24 @@ void LockCall::Start(base::Duration timeout, base::Duration wait) {
   Execute(waiter_.Start());
 }
 
+void LockCall::StartKeepingPlace(base::Duration timeout, std::optional<base::Duration> wait) {
+  must_keep_place_ = !wait;
+  if (wait) {
+    context_->schedule->After(*wait, [self = shared_from_this()] {
+      self->waiter_.OnTimeout();
+      self->Wake();
+    });
+  }
+  context_->schedule->After(timeout, [self = shared_from_this()] {
+    self->is_abandoned_ = !self->waiter_.LeavesWithItsCaller();
+    if (!self->is_abandoned_) self->waiter_.Cancel();
+    self->Wake();
+  });
+  Execute(waiter_.StartOrResume());
+}
+
 void LockCall::Deliver(std::vector<io::Completion> completions) {
+  if (is_abandoned_) return;
   const model::Reply& reply = completions.front().reply;
   if (is_released_ && reply.ok() &&
       std::holds_alternative<model::TransactionResult>(reply.result)) {
@@ -93,11 +110,21 @@ void LockCall::Deliver(std::vector<io::Completion> completions) {
 void LockCall::Execute(recipe::Waiter::Step step) {
   const model::SessionId session = waiter_.claim().session;
   if (auto* write = std::get_if<recipe::Waiter::Write>(&step)) {
+    const std::vector<model::Operation>& operations = write->transaction.then_operations;
+    if (must_keep_place_ && !operations.empty() &&
+        std::holds_alternative<model::Delete>(operations.front())) {
+      FailInvariant("a call of Lock with keep_place gives up its place, although it still waits");
+    }
     io::Request request = CommandOfSession(session, std::move(write->transaction));
     std::get<model::Command>(request.body).attachment = write->attachment;
     Post(std::move(request));
   } else if (auto* read = std::get_if<recipe::Waiter::Read>(&step)) {
-    Post(ReadOfQueue(std::move(read->query), read->linearizable));
+    io::Request request = ReadOfQueue(std::move(read->query), read->linearizable);
+    if (read->checks_session) {
+      std::get<model::Query>(request.body).session = session;
+      request.token_hash = KeepAliveOf(session).token_hash;
+    }
+    Post(std::move(request));
   } else if (std::holds_alternative<recipe::Waiter::Renew>(step)) {
     Post(KeepAliveOf(session));
   } else if (auto* watch = std::get_if<recipe::Waiter::Watch>(&step)) {
@@ -128,7 +155,7 @@ void LockCall::Wake() {
   if (!stream_ || !IsAlive()) return;
   server_->Post(io::WatchClose{*stream_});
   stream_.reset();
-  Execute(waiter_.OnDeleted());
+  if (!is_abandoned_) Execute(waiter_.OnDeleted());
 }
 
 // --- Unlock -------------------------------------------------------------------------------------

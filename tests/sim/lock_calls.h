@@ -34,6 +34,9 @@ class LockCall : public io::ReplySink, public std::enable_shared_from_this<LockC
   // The call arrives now. Its deadline is `timeout` later, however long it was on its way. The wait
   // ends a little before the deadline, or after `wait` if that is sooner.
   void Start(base::Duration timeout, base::Duration wait);
+  // The same for a call with keep_place. Its wait ends only after `wait`, if there is one. Without
+  // one, the run fails if the call gives up its place.
+  void StartKeepingPlace(base::Duration timeout, std::optional<base::Duration> wait);
   // Says that the client has released the claim. The run then fails if this call joins the queue.
   void MarkReleased() { is_released_ = true; }
   void Deliver(std::vector<io::Completion> completions) override;
@@ -55,6 +58,8 @@ class LockCall : public io::ReplySink, public std::enable_shared_from_this<LockC
   recipe::Waiter waiter_;
   std::optional<model::StreamId> stream_;  // There is one while the waiter watches the queue.
   bool is_released_ = false;
+  bool must_keep_place_ = false;
+  bool is_abandoned_ = false;  // The caller has gone, and the call takes no further step.
 };
 
 class UnlockCall : public io::ReplySink, public std::enable_shared_from_this<UnlockCall> {

@@ -158,8 +158,11 @@ void LockClient::TryLock() {
   // it a place that nobody gives up again.
   context_->schedule->After(
       habits_.uses_claims ? base::Duration(0) : on_its_way,
-      [context = context_, server, claim = claim_, on_done, timeout, wait] {
-        std::make_shared<LockCall>(context, server, claim, on_done)->Start(timeout, wait);
+      [context = context_, server, claim = claim_, on_done, timeout, wait,
+       keeps_place = habits_.uses_claims && habits_.keeps_place] {
+        const auto call = std::make_shared<LockCall>(context, server, claim, on_done);
+        if (!keeps_place) return call->Start(timeout, wait);
+        call->StartKeepingPlace(timeout, wait < timeout ? std::optional(wait) : std::nullopt);
       });
 }
 

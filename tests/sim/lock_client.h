@@ -30,6 +30,7 @@ class LockClient : public io::ReplySink, public std::enable_shared_from_this<Loc
  public:
   struct Habits {
     bool uses_claims = false;
+    bool keeps_place = false;  // Its calls with a claim have keep_place.
     // Such a client uses one server for all calls of a session, as if it could reach no
     // other. So it outlasts a deposed leader's promises.
     bool stays_at_its_server = false;

@@ -160,6 +160,14 @@ class TenantWatcher::Watch : public io::MultiplexedStream,
     ++context_->denials;
     for (const model::Revision version : access().Versions(opened_at_, applied)) {
       if (!access().MayEnter(who_, target_.path, version)) return;
+      if (target_.kind != model::WatchTarget::Kind::kSubtree) continue;
+      // A watch above a namespace ends when that namespace hides nodes that it was following.
+      for (const std::string& top : TenantTops()) {
+        if (version > opened_at_ && Covers(top) && access().MayEnter(who_, top, version - 1) &&
+            !access().MayEnter(who_, top, version)) {
+          return;
+        }
+      }
     }
     Fail(absl::StrCat("was denied to a member at revision ", applied.value()));
   }

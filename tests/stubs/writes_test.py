@@ -47,14 +47,20 @@ class Writes(QuietTest):
             self.assertEqual([one.outcome(rpc, **fields) for one in (first, second)],
                              ["OK", reason])
 
-    def test_retry_of_a_transaction_lacks_the_data_of_its_reads(self):
+    def test_retry_of_a_transaction_has_the_data_of_its_reads(self):
         first, second = (
             client.ask("Tree.Transact", header={"request_id": 1}, then_operations=[
                 {"set": {"path": self.path, "data": b"new"}}, {"get": {"path": self.path}}])
             for client in self.open_session()[:2])
-        self.assertEqual((first.data_omitted, first.results[1].get.data), (False, b"new"))
-        self.assertEqual((second.data_omitted, second.results[1].get.data), (True, b""))
-        self.assertEqual(second.results[1].get.stat, first.results[1].get.stat)
+        self.assertEqual(first.results[1].get.data, b"new")
+        self.assertEqual(second.results, first.results)
+
+    def test_retry_of_a_transaction_that_has_read_too_much_fails(self):
+        self.assertEqual([
+            client.outcome("Tree.Transact", header={"request_id": 1}, then_operations=[
+                {"set": {"path": self.path, "data": bytes(300_000)}}, {"get": {"path": self.path}}])
+            for client in self.open_session()[:2]], ["OK", "RESPONSE_LOST"])
+        self.assertEqual(self.get().stat.version, 1)
 
     def test_request_id_is_refused_for_another_request_and_once_it_is_discarded(self):
         client = self.open_session()[1]

@@ -19,7 +19,7 @@ uint64_t CostOfEnding(const State& state, model::SessionId id) {
   const session::Session* session = state.FindSession(id);
   if (session == nullptr) return 1;
   return 1 + session->ephemerals.size() + session->kept.size() +
-         CostOfBytes(session->ephemeral_bytes + session->kept_bytes);
+         CostOfBytes(session->ephemeral_bytes + session->kept_bytes + session->kept_data_bytes);
 }
 
 int64_t DataBytesAt(const State& state, std::string_view path) {

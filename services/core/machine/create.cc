@@ -222,12 +222,12 @@ void Execution::CreateNode(const std::string& path, const model::Create& create,
     directory.creates = directory.deletes = create.creates_min;
     state_->PutDirectory(path, directory);
   }
+  RecordChange(ChangeKind::kCreated, path, *state_->tree().Find(path));
   if (TakesNumber(path, create)) {
     CountChildren(model::ParentPath(path), 1, 0);
   } else {
     CountChildren(model::ParentPath(path), 0, -1);
   }
-  RecordChange(ChangeKind::kCreated, path, *state_->tree().Find(path));
 }
 
 }  // namespace pando::machine

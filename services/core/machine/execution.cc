@@ -23,6 +23,26 @@ using model::Reply;
 
 constexpr size_t kTokenHashBytes = 32;
 
+// Returns the whole first reply, or an error if the data of its reads is gone.
+Reply ReplyToRetry(const codec::KeptReplyRecord& kept) {
+  Reply reply;
+  CHECK(codec::DecodeReply(kept.reply, &reply));
+  auto* const transaction = std::get_if<model::TransactionResult>(&reply.result);
+  if (transaction == nullptr) return reply;
+  if (Is(model::Mutant::kRetryLacksData)) {
+    for (model::OperationResult& result : transaction->results) result.data = {};
+  }
+  if (!transaction->data_omitted) return reply;
+  return {.revision = reply.revision,
+          .error = {.reason = Reason::kResponseLost,
+                    .detail = absl::StrCat(
+                        "the transaction was applied at revision ", reply.revision.value(),
+                        " with its ", transaction->compared_true ? "then" : "else",
+                        " branch, but its response was lost, and the servers have not kept the "
+                        "data that it read"),
+                    .maybe_applied = true}};
+}
+
 }  // namespace
 
 Reply Execution::Run() {
@@ -86,9 +106,7 @@ Reply Execution::RunExactlyOnce() {
                              .detail = absl::StrCat("request id ", command_.request.value(),
                                                     " was used for another request")});
     }
-    Reply reply;
-    CHECK(codec::DecodeReply(found->second.reply, &reply));
-    return reply;
+    return ReplyToRetry(found->second);
   }
   if (session.kept.size() >= model::kKeptRepliesMax ||
       session.kept_bytes >= model::kKeptReplyBytesMax) {
@@ -99,9 +117,13 @@ Reply Execution::RunExactlyOnce() {
   Reply reply = RunBody();
   reply.revision = revision_;
   // If this request closed its own session, there is nothing left to keep the reply in.
-  if (state_->FindSession(id) != nullptr) {
-    state_->PutKeptReply(id, command_.request, {command_.request_hash, codec::EncodeReply(reply)});
-  }
+  if (state_->FindSession(id) == nullptr) return reply;
+  const bool keeps_data = std::holds_alternative<model::TransactionResult>(reply.result) &&
+                          state_->Supports(model::kKeptDataVersion);
+  state_->PutKeptReply(id, command_.request,
+                       {command_.request_hash, keeps_data ? codec::EncodeReplyWithData(reply)
+                                                          : codec::EncodeReply(reply)});
+  if (keeps_data) state_->LimitKeptData(id);
   return reply;
 }
 

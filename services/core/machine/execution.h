@@ -27,6 +27,7 @@
 #include "model/change.h"
 #include "model/command.h"
 #include "model/ids.h"
+#include "model/limits.h"
 #include "model/membership.h"
 #include "model/reply.h"
 
@@ -188,11 +189,12 @@ class Execution {
   std::string_view EraseNode(std::string path, bool keeps_previous = true);
   void DeleteNode(std::string path);
   // Returns for each node of a subtree whether its deletion is to keep its data, or nothing if all
-  // of it fits kPreviousBytesMax.
+  // of it is kept.
   std::vector<bool> ChoosePreviousToKeep(const std::vector<std::string>& paths) const;
   // Deletes a subtree, from the last node to the first, which is its top.
   void DeleteNodes(std::vector<std::string> paths);
-  // `child_change` is as for State::PutDirectory.
+  // Counts the creations or deletions that are the last changes so far. `child_change` is as for
+  // State::PutDirectory.
   void CountChildren(std::string_view parent, int64_t creates, int64_t deletes,
                      std::optional<uint32_t> child_change = {});
 
@@ -235,12 +237,15 @@ class Execution {
   // Adds a change without data.
   model::Change& AddChange(model::ChangeKind kind, std::string&& path, const tree::Node& node,
                            const codec::NodeRecord& record);
-  // Counts the node's data for kPreviousBytesMax. Returns false if it is beyond that limit.
-  bool MayKeepPrevious(const codec::NodeRecord& record);
-  // Returns what a change keeps of a node that it overwrites or deletes, within kPreviousBytesMax.
+  // Counts the node's data as kept. Returns false if the command would then keep more than
+  // `bytes_max`.
+  bool MayKeepPrevious(const codec::NodeRecord& record,
+                       size_t bytes_max = model::kPreviousBytesMax);
+  // Returns what a change keeps of a node that it overwrites or deletes, as MayKeepPrevious allows.
   // The data is copied, unless the caller passes the node on to `keeper`.
   std::optional<model::Change::Previous> KeepPrevious(const codec::NodeRecord& record,
-                                                      const NodeKeeper& keeper = nullptr);
+                                                      const NodeKeeper& keeper = nullptr,
+                                                      size_t bytes_max = model::kPreviousBytesMax);
   // For a node that is deleted. Null if a copy of its data costs no more.
   static NodeKeeper KeeperFor(const codec::NodeRecord& record);
   model::NamespaceId NamespaceIdOf(std::string_view path) const {

@@ -19,8 +19,8 @@ inline size_t IndexedBytes(std::string_view path) {
   return 56 + model::StringHeapBytes(path.size());
 }
 
-inline size_t KeptReplyBytes(const codec::KeptReplyRecord& kept) {
-  return 72 + model::StringHeapBytes(kept.reply.size());
+inline size_t KeptReplyBytes(size_t encoded_bytes) {
+  return 72 + model::StringHeapBytes(encoded_bytes);
 }
 
 // Each identity is counted as if no other session had it.

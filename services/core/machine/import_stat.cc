@@ -88,7 +88,10 @@ model::Error Execution::Apply(const model::ImportStat& stat, model::OperationRes
     changes_->back().previous = std::move(previous);
   } else if (changed) {
     RecordAclChange(stat.path, state_->AclOf(after.acl));
+  } else {
+    return {};
   }
+  changes_->back().has_imported_stat = true;
   return {};
 }
 

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "absl/functional/function_ref.h"
 #include "base/status.h"
 #include "base/time.h"
 #include "machine/state.h"
@@ -72,7 +73,13 @@ class Machine {
 
   // --- Reading --------------------------------------------------------------------------------
 
+  // Reads the present state, also for a List with a first_page.
   model::Reply Query(const model::Query& query) const;
+  // Returns all changes since the first page of a list, the oldest first, or none if some are gone.
+  using ChangesSince = absl::FunctionRef<std::optional<std::vector<const model::ChangeBatch*>>()>;
+  // Answers a List with a first_page, as of that page's revision (later_page.h). The result may be
+  // a ListResult even if the list asks only for names. REQUIRES: that revision is applied.
+  model::Reply LaterPage(const model::Query& query, ChangesSince changes) const;
   bool Has(std::string_view path) const { return state_.tree().Find(path) != nullptr; }
   // Returns none if there is no such node.
   std::optional<model::Stat> StatOf(std::string_view path) const;

@@ -1,4 +1,5 @@
 // These are the steps that all operations on nodes share: permissions, quotas and changes.
+#include <cstdlib>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -157,18 +158,17 @@ model::Change& Execution::AddChange(ChangeKind kind, std::string&& path, const t
   return change;
 }
 
-bool Execution::MayKeepPrevious(const codec::NodeRecord& record) {
+bool Execution::MayKeepPrevious(const codec::NodeRecord& record, size_t bytes_max) {
   const size_t bytes = model::DataBytes(record.data);
-  if (previous_bytes_ > 0 && bytes > 0 && previous_bytes_ + bytes > model::kPreviousBytesMax) {
-    return false;
-  }
+  if (previous_bytes_ > 0 && bytes > 0 && previous_bytes_ + bytes > bytes_max) return false;
   previous_bytes_ += bytes;
   return true;
 }
 
 std::optional<model::Change::Previous> Execution::KeepPrevious(const codec::NodeRecord& record,
-                                                               const NodeKeeper& keeper) {
-  if (!MayKeepPrevious(record)) return std::nullopt;
+                                                               const NodeKeeper& keeper,
+                                                               size_t bytes_max) {
+  if (!MayKeepPrevious(record, bytes_max)) return std::nullopt;
   return model::Change::Previous{
       keeper ? model::SharedBytes(*record.data, keeper) : model::SharedBytes(record.data),
       record.modify_revision, record.mtime};
@@ -205,6 +205,10 @@ void Execution::CountChildren(std::string_view parent, int64_t creates, int64_t 
   CHECK(node != nullptr);
   codec::DirectoryRecord directory;
   if (node->directory() != nullptr) directory = node->directory()->record();
+  for (auto change = changes_->end() - std::abs(creates + deletes); change != changes_->end();
+       ++change) {
+    change->parent_children_revision = directory.children_revision;
+  }
   directory.children_revision = revision_;
   directory.creates += creates;
   directory.deletes += deletes;

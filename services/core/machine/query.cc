@@ -14,9 +14,11 @@
 #include "machine/execution.h"
 #include "machine/gate.h"
 #include "machine/inspection.h"
+#include "machine/later_page.h"
 #include "machine/machine.h"
 #include "machine/stand_ins.h"
 #include "model/limits.h"
+#include "model/mutant.h"
 #include "model/path.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
@@ -113,6 +115,22 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Ge
 }
 
 // READ on the parent shows all names; stat and data of a child require READ on that child.
+model::ListResult::Child RowOf(const State& state, const Permissions& permissions,
+                               const model::List& list, const tree::Node& parent,
+                               const tree::Node& node) {
+  model::ListResult::Child row{.name = std::string(node.name())};
+  if (!MayRead(permissions, node)) return row;
+  if (!state.namespaces()->empty() && !MayEnterChild(permissions, list.path, node)) return row;
+  const codec::NodeRecord record = node.record();
+  if (list.with_stat) {
+    row.stat = node.stat(record);
+    row.is_numbered_by_zookeeper_client =
+        record.owner && IsNumberedByZooKeeperClient(state, parent, node);
+  }
+  if (list.with_data) row.data = node.ShareData(record);
+  return row;
+}
+
 Reply Answer(const State& state, const Permissions& permissions, const model::List& list) {
   Found found = Find(state, permissions, list);
   if (!found.error.ok()) return Reply::Failure(std::move(found.error));
@@ -133,19 +151,37 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   model::ListResult result{.parent = found.node->stat()};
   if (directory == nullptr) return {.result = std::move(result)};
   result.next_after = VisitPage(directory->children(), list, [&](const tree::Node& node) {
-    model::ListResult::Child& row = result.children.emplace_back();
-    row.name = node.name();
-    if (!MayRead(permissions, node)) return;
-    if (!state.namespaces()->empty() && !MayEnterChild(permissions, list.path, node)) return;
-    const codec::NodeRecord record = node.record();
-    if (list.with_stat) {
-      row.stat = node.stat(record);
-      row.is_numbered_by_zookeeper_client =
-          record.owner && IsNumberedByZooKeeperClient(state, *found.node, node);
-    }
-    if (list.with_data) row.data = node.ShareData(record);
+    result.children.push_back(RowOf(state, permissions, list, *found.node, node));
   });
   return {.result = std::move(result)};
+}
+
+// See later_page.h. `changes` is as for Machine::LaterPage.
+Reply AnswerLaterPage(const State& state, const Permissions& permissions, const model::List& list,
+                      const Machine::ChangesSince& changes) {
+  Found found = Find(state, permissions, list);
+  if (!found.error.ok()) return Reply::Failure(std::move(found.error));
+  const model::Stat now = found.node->stat();
+  const model::Stat& then = list.first_page->parent;
+  if (now.create_revision != then.create_revision) return Reply::Failure(ListChanged(list));
+  const bool has_same_names = now.children_revision == then.children_revision;
+  if (has_same_names && !list.with_stat && !list.with_data) return Answer(state, permissions, list);
+  model::List with_stat = list;
+  with_stat.with_stat = true;
+  if (const std::optional<std::vector<const model::ChangeBatch*>> batches = changes()) {
+    const auto row_of = [&](const tree::Node& child) {
+      return RowOf(state, permissions, with_stat, *found.node, child);
+    };
+    return RewindPage(state, permissions, list, *found.node, row_of, *batches);
+  }
+  if (!has_same_names) return Reply::Failure(ListChanged(list));
+  Reply reply = Answer(state, permissions, with_stat);
+  auto& page = std::get<model::ListResult>(reply.result);
+  if (!IsUnchangedSince(page, list.first_page->revision)) return Reply::Failure(ListChanged(list));
+  for (model::ListResult::Child& child : page.children) {
+    if (!list.with_stat) child.stat.reset();
+  }
+  return reply;
 }
 
 // Omits each node that the caller may not read, but not what is below it: a walk shows the same
@@ -367,6 +403,21 @@ Reply Machine::Query(const model::Query& query) const {
     }
   }
   return AnswerQuery(query);
+}
+
+Reply Machine::LaterPage(const model::Query& query, ChangesSince changes) const {
+  if (Is(model::Mutant::kPageOfLaterRevision)) return Query(query);
+  const auto& list = std::get<model::List>(query.body);
+  if (const model::Namespace* space = machine::NamespaceOf(*namespaces(), list)) {
+    Error error = CheckEntry(*space, query.session, query.identities);
+    if (!error.ok()) return {.revision = applied_, .error = std::move(error)};
+  }
+  Reply reply = AnswerLaterPage(state_, Permissions(state_, query.identities), list, changes);
+  reply.revision = applied_;
+  const model::Stat& parent = list.first_page->parent;
+  if (auto* names = std::get_if<model::NamesResult>(&reply.result)) names->parent = parent;
+  if (auto* rows = std::get_if<model::ListResult>(&reply.result)) rows->parent = parent;
+  return reply;
 }
 
 Reply Machine::AnswerQuery(const model::Query& query) const {

@@ -129,17 +129,6 @@ TEST_F(SessionsTest, LimitsKeptReplies) {
   EXPECT_EQ(Set("/", "y"), Reason::kOk);
 }
 
-TEST_F(SessionsTest, RepeatedTransactionReportsOmittedData) {
-  session_ = Open();
-  request_ = model::RequestId(1);
-  model::Transaction transaction;
-  transaction.then_operations = {model::Get{"/"}};
-  const Reply first = Do(transaction);
-  EXPECT_FALSE(std::get<model::TransactionResult>(first.result).data_omitted);
-  const Reply again = Do(transaction);
-  EXPECT_TRUE(std::get<model::TransactionResult>(again.result).data_omitted);
-}
-
 TEST_F(SessionsTest, RefusesInvalidSessionRequests) {
   EXPECT_EQ(Do(model::OpenSession{999, std::string(32, 't')}).error.reason,
             Reason::kInvalidArgument);

@@ -7,6 +7,7 @@
 #include "base/wire.h"
 #include "codec/membership.h"
 #include "codec/move.h"
+#include "codec/reply.h"
 #include "machine/footprint.h"
 #include "model/limits.h"
 #include "model/path.h"
@@ -263,6 +264,28 @@ void State::EraseKeptReply(model::SessionId id, model::RequestId request) {
   const std::string before = codec::EncodeKeptReply(sessions_.at(id).kept.at(request));
   Record(codec::KeptReplyKey(id, request), before, std::nullopt);
   CHECK(ApplyKeptReply({id, request}, std::nullopt));
+}
+
+void State::LimitKeptData(model::SessionId id) {
+  const session::Session& session = sessions_.at(id);
+  while (session.kept_data_bytes > model::kKeptDataOfSessionBytesMax) {
+    const auto oldest = std::ranges::find_if(session.kept, [](const auto& kept) {
+      return codec::KeptDataOf(kept.second.reply).has_value();
+    });
+    DropKeptData({id, oldest->first});
+  }
+  while (kept_data_bytes_ > model::kKeptDataOfAllBytesMax) {
+    DropKeptData(replies_with_data_.begin()->second);
+  }
+}
+
+void State::DropKeptData(codec::KeptReplyName name) {
+  const codec::KeptReplyRecord& kept = sessions_.at(name.session).kept.at(name.request);
+  model::Reply reply;
+  CHECK(codec::DecodeReply(kept.reply, &reply));
+  const codec::KeptReplyRecord without_data{kept.request_hash, codec::EncodeReply(reply)};
+  EraseKeptReply(name.session, name.request);
+  PutKeptReply(name.session, name.request, without_data);
 }
 
 void State::PutSource(model::StorageId storage, const codec::SourceRecord& source) {

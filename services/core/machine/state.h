@@ -134,6 +134,9 @@ class State {
   void PutKeptReply(model::SessionId id, model::RequestId request,
                     const codec::KeptReplyRecord& kept);
   void EraseKeptReply(model::SessionId id, model::RequestId request);
+  // Drops the data of the oldest kept replies until this session and all sessions together are
+  // within their limits (kKeptDataOfSessionBytesMax and kKeptDataOfAllBytesMax).
+  void LimitKeptData(model::SessionId id);
 
   // REQUIRES: the session exists.
   void PutClient(model::SessionId id, const model::SessionClient& client);
@@ -226,6 +229,7 @@ class State {
   bool ApplyNode(std::string_view key, std::optional<std::string_view> value);
   bool ApplyAcl(codec::AclId id, std::optional<std::string_view> value);
   bool ApplySession(model::SessionId id, std::optional<std::string_view> value);
+  void DropKeptData(codec::KeptReplyName name);
   bool ApplyKeptReply(codec::KeptReplyName name, std::optional<std::string_view> value);
   bool ApplyClient(model::SessionId id, std::optional<std::string_view> value);
   void CountClient(const model::SessionClient& client, bool present);
@@ -274,8 +278,11 @@ class State {
   ReapIndex emptied_containers_;
   absl::btree_set<std::pair<int64_t, std::string>> high_sequences_;
   size_t ephemerals_ = 0;
-  size_t index_bytes_ = 0;  // memory of the ACLs, and of the paths in indexes
-  size_t kept_reply_bytes_ = 0;
+  size_t index_bytes_ = 0;       // memory of the ACLs, and of the paths in indexes
+  size_t kept_reply_bytes_ = 0;  // without kept_data_bytes_, which has a limit of its own
+  size_t kept_data_bytes_ = 0;
+  // The kept replies that include the data of their reads, by their revisions.
+  absl::btree_map<model::Revision, codec::KeptReplyName> replies_with_data_;
   size_t client_bytes_ = 0;
   std::shared_ptr<const model::Namespaces> namespaces_ = std::make_shared<model::Namespaces>();
   absl::btree_map<model::NamespaceId, int64_t> sessions_by_namespace_;

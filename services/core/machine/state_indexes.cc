@@ -9,6 +9,7 @@
 #include "base/quantity.h"
 #include "codec/membership.h"
 #include "codec/move.h"
+#include "codec/reply.h"
 #include "machine/footprint.h"
 #include "machine/state.h"
 #include "model/limits.h"
@@ -256,15 +257,29 @@ bool State::ApplyKeptReply(codec::KeptReplyName name, std::optional<std::string_
   if (!value) {
     const auto found = session.kept.find(name.request);
     if (found == session.kept.end()) return false;
-    session.kept_bytes -= found->second.reply.size();
-    kept_reply_bytes_ -= KeptReplyBytes(found->second);
+    size_t bytes = found->second.reply.size();
+    if (const std::optional<codec::KeptData> data = codec::KeptDataOf(found->second.reply)) {
+      bytes -= data->bytes;
+      session.kept_data_bytes -= data->bytes;
+      kept_data_bytes_ -= data->bytes;
+      replies_with_data_.erase(data->revision);
+    }
+    session.kept_bytes -= bytes;
+    kept_reply_bytes_ -= KeptReplyBytes(bytes);
     session.kept.erase(found);
     return true;
   }
   codec::KeptReplyRecord& kept = session.kept[name.request];
   if (!codec::DecodeKeptReply(*value, &kept)) return false;
-  session.kept_bytes += kept.reply.size();
-  kept_reply_bytes_ += KeptReplyBytes(kept);
+  size_t bytes = kept.reply.size();
+  if (const std::optional<codec::KeptData> data = codec::KeptDataOf(kept.reply)) {
+    bytes -= data->bytes;
+    session.kept_data_bytes += data->bytes;
+    kept_data_bytes_ += data->bytes;
+    if (!replies_with_data_.emplace(data->revision, name).second) return false;
+  }
+  session.kept_bytes += bytes;
+  kept_reply_bytes_ += KeptReplyBytes(bytes);
   return true;
 }
 

@@ -110,7 +110,8 @@ model::List Listing::NextPage() const {
                    .after = after_,
                    .prefix = std::string(with_contenders_ ? "" : kPlacePrefix),
                    .with_stat = true,
-                   .with_data = data_ == Data::kOfFirst && !with_contenders_};
+                   .with_data = data_ == Data::kOfFirst && !with_contenders_,
+                   .first_page = first_page_};
   if (leases_ == Leases::kReading) list.path = model::JoinPath(name_, kLeasesName);
   if (reads_head_) {
     list.path = model::ParentPath(places_.front().path);
@@ -122,13 +123,21 @@ model::List Listing::NextPage() const {
 }
 
 bool Listing::IsError(const model::Reply& reply) {
-  return !reply.ok() && reply.error.reason != Reason::kNoNode;
+  return !reply.ok() && reply.error.reason != Reason::kNoNode &&
+         reply.error.reason != Reason::kCompacted;
 }
 
 bool Listing::Add(model::Reply reply) {
   CHECK(!IsError(reply));
+  if (reply.error.reason == Reason::kCompacted) {
+    Restart();
+    leases_ = Leases::kNone;
+    return false;
+  }
   if (reply.error.reason == Reason::kNoNode) {
     if (leases_ != Leases::kReading) Restart();
+    after_.clear();
+    first_page_.reset();
     return EndPages();
   }
   auto* page = std::get_if<model::ListResult>(&reply.result);
@@ -138,7 +147,9 @@ bool Listing::Add(model::Reply reply) {
   const bool only_contenders = with_contenders_ && data_ == Data::kOfFirst;
   if (leases_ != Leases::kReading && !only_contenders) AddPlaces(page);
   after_ = std::move(page->next_after);
+  if (!first_page_) first_page_ = {reply.revision, page->parent};
   if (!after_.empty()) return false;
+  first_page_.reset();
   if (leases_ == Leases::kFound) {
     leases_ = Leases::kReading;
     return false;
@@ -181,8 +192,19 @@ model::Error Listing::CheckNoContender() const {
       .foreign_recipe = true};
 }
 
+model::Error Listing::CheckNoneHidden() const {
+  if (hidden_place_.empty()) return {};
+  return {.reason = Reason::kPermissionDenied,
+          .path = hidden_place_,
+          .detail =
+              "the caller may not read this place, so it cannot be told who is first in the "
+              "queue: give it READ on the queue's node and all its children"};
+}
+
 void Listing::Restart() {
   after_.clear();
+  first_page_.reset();
+  hidden_place_.clear();
   places_.clear();
   held_bytes_ = 0;
   oldest_contender_.reset();
@@ -208,10 +230,10 @@ void Listing::AddContenders(const model::ListResult& page) {
 
 void Listing::AddPlaces(model::ListResult* page) {
   for (model::ListResult::Child& child : page->children) {
-    // Nodes that are not ephemeral are not places, whatever their names. A child whose stat this
-    // client may not read is skipped too.
-    if (!child.stat || !child.stat->ephemeral_owner) continue;
     if (!child.name.starts_with(kPlacePrefix)) continue;
+    if (!child.stat && IsPlaceName(child.name)) hidden_place_ = model::JoinPath(name_, child.name);
+    // Nodes that are not ephemeral are not places, whatever their names.
+    if (!child.stat || !child.stat->ephemeral_owner) continue;
     places_.push_back({.session = child.stat->ephemeral_owner,
                        .path = model::JoinPath(name_, child.name),
                        .token = child.stat->create_revision,

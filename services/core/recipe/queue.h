@@ -59,7 +59,7 @@ model::Transaction Release(const std::string& path, model::SessionId session);
 // another session.
 model::Error ReleasedError(const std::string& path, const model::Reply& reply);
 
-// Reads a queue, page by page.
+// Reads a queue, page by page. The pages of one list are of one revision.
 class Listing {
  public:
   // Which places are read with their data: none, only the head, or the first places up to a total
@@ -82,7 +82,8 @@ class Listing {
   // Adds a page. REQUIRES: !IsError(reply). NO_NODE is an empty queue: nobody has joined it yet.
   // Returns true after the last page.
   bool Add(model::Reply reply);
-  // True if `reply` is an error other than NO_NODE.
+  // True if `reply` is an error other than NO_NODE, and other than COMPACTED, after which the
+  // listing starts again.
   static bool IsError(const model::Reply& reply);
   // All places, head first.
   std::vector<Place> TakePlaces();
@@ -91,6 +92,9 @@ class Listing {
   // contenders by itself whenever the queue has children that are not places. REQUIRES: TakePlaces
   // was not called yet.
   model::Error CheckNoContender() const;
+  // Returns PERMISSION_DENIED if the caller may not read one of the places, because that place may
+  // be the one that holds the lock.
+  model::Error CheckNoneHidden() const;
 
  private:
   void Restart();
@@ -106,6 +110,8 @@ class Listing {
   std::string name_;
   Data data_;
   std::string after_;
+  std::optional<model::List::FirstPage> first_page_;  // There is one while `after_` is not empty.
+  std::string hidden_place_;   // The path of a place that the caller may not read, if there is one.
   std::vector<Place> places_;  // head first after the last page
   size_t held_bytes_ = 0;      // of data in places_, at most
   // All places are known, and the next page is the head alone, with its data.

@@ -7,6 +7,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
+#include "model/mutant.h"
 #include "model/path.h"
 
 namespace pando::recipe {
@@ -89,14 +90,27 @@ Waiter::Step Waiter::Start() {
 }
 
 Waiter::Step Waiter::Resume() {
-  is_resumed_ = true;
+  is_resumed_ = waits_without_writing_ = true;
   return List();
 }
 
+Waiter::Step Waiter::StartOrResume() {
+  phase_ = Phase::kFindingPlace;
+  waits_without_writing_ = true;
+  return Read{.query = model::Get{.path = path_, .without_data = true}, .checks_session = true};
+}
+
+bool Waiter::LeavesWithItsCaller() const {
+  return claim_.id != 0 && (!waits_without_writing_ || Is(model::Mutant::kKeptPlaceGivenUp));
+}
+
 Waiter::Step Waiter::OnReply(const model::Reply& reply) {
-  const bool reads = phase_ == Phase::kReadingAcl || phase_ == Phase::kListing;
+  const bool reads =
+      phase_ == Phase::kFindingPlace || phase_ == Phase::kReadingAcl || phase_ == Phase::kListing;
   if (reads ? Listing::IsError(reply) : !reply.ok()) return Failed(reply.error);
   switch (phase_) {
+    case Phase::kFindingPlace:
+      return reply.ok() ? Resume() : Start();
     case Phase::kReadingAcl:
       return OnAcl(reply);
     case Phase::kReadingAttachment:
@@ -172,7 +186,7 @@ Waiter::Step Waiter::Decide() {
   const bool is_last_writer = written_version_ == place_.version;
   if (!refusal.ok()) return is_last_writer ? Leave(std::move(refusal)) : Keep(/*holds=*/false);
   if (holds) return is_last_writer && listed_at_once_ ? Done{.place = place_} : Keep(holds);
-  if (!written_version_ && !is_resumed_) return Keep(holds);
+  if (!written_version_ && (timed_out_ || !waits_without_writing_)) return Keep(holds);
   if (timed_out_) return Leave(TimedOut());
   phase_ = Phase::kWatching;
   Watch watch = WatchFor(name_, places.begin(), own, listing_.oldest_contender());
@@ -180,12 +194,13 @@ Waiter::Step Waiter::Decide() {
   return watch;
 }
 
-// If the place is gone because the session has ended, a join or a renewal fails with that.
+// If the place is gone because the session has ended, a join or a check of the session fails with
+// that.
 Waiter::Step Waiter::OnPlaceGone() {
   if (cancelled_) return Done{.place = {}, .error = TimedOut()};
   if (claim_.id == 0 || (is_resumed_ && !place_.token)) return Start();
   phase_ = Phase::kCheckingSession;
-  return Renew{};
+  return Read{.query = model::GetRevision{}, .checks_session = true};
 }
 
 Waiter::Step Waiter::Keep(bool holds) {

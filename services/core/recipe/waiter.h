@@ -61,6 +61,7 @@ class Waiter {
   struct Read {
     model::QueryBody query;
     bool linearizable = false;
+    bool checks_session = false;  // The read fails unless the caller's session exists.
   };
   // Renew the caller's session, then call OnReply() with the SessionResult.
   struct Renew {};
@@ -90,8 +91,10 @@ class Waiter {
   Step Start();
   // Starts a call that continues in the claim's place if that exists, and writes nothing as long
   // as it waits there.
-  // REQUIRES: no call with this claim ever times out or is cancelled.
+  // REQUIRES: no call with this claim is ever cancelled.
   Step Resume();
+  // Does what Resume does, for a call that does not know whether it is the claim's first.
+  Step StartOrResume();
   Step OnReply(const model::Reply& reply);
   Step OnDeleted();
   // Stops waiting: the waiter is done at once if it holds the lock, and leaves the queue otherwise.
@@ -103,10 +106,15 @@ class Waiter {
   // OnDeleted().
   void Cancel() { timed_out_ = cancelled_ = true; }
 
+  // Returns false if the place outlasts a caller that has gone before the end of its wait. Cancel
+  // must then not be called.
+  bool LeavesWithItsCaller() const;
+
   const Claim& claim() const { return claim_; }
 
  private:
   enum class Phase : uint8_t {
+    kFindingPlace,
     kReadingAcl,
     kReadingAttachment,
     kJoining,
@@ -139,7 +147,10 @@ class Waiter {
   Phase phase_ = Phase::kReadingAcl;
   model::Acl acl_;           // of the place
   bool is_resumed_ = false;  // The call has begun with Resume(), and has not joined since.
-  Place place_;              // As it was last listed. It has no token until the call knows one.
+  // No earlier call gives the place up unless this one times out too, so this call need not keep
+  // the place while it waits.
+  bool waits_without_writing_ = false;
+  Place place_;  // As it was last listed. It has no token until the call knows one.
   std::optional<int64_t> written_version_;  // None if this call has not written the place.
   bool has_waited_since_write_ = false;  // A listing after that write has shown the place waiting.
   bool holds_once_kept_ = false;         // Valid in the phase kKeeping.

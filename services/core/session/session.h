@@ -20,7 +20,8 @@ struct Session {
   codec::SessionRecord record;
   std::unique_ptr<const model::SessionClient> client;  // a record too; null: unknown
   absl::btree_map<model::RequestId, codec::KeptReplyRecord> kept;
-  size_t kept_bytes = 0;
+  size_t kept_bytes = 0;       // of the kept replies, without the data that they have read
+  size_t kept_data_bytes = 0;  // of that data
   absl::btree_set<std::string> ephemerals;  // paths
   size_t ephemeral_bytes = 0;               // of their paths and records
 };

@@ -76,6 +76,9 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
   bool created = false;
   for (const auto& space : namespaces_->all()) {
     const model::Namespace* old = before->Find(space->id);
+    if (old == nullptr || (old != space.get() && old->members != space->members)) {
+      DenyWatchesAbove(*space, old, &affected);
+    }
     created = created || old == nullptr;
     if (created || old == space.get() || old->members == space->members) continue;
     for (auto next = tallies_.lower_bound({space->id, {}});
@@ -103,6 +106,29 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
       continue;
     }
     Review(stream);
+  }
+}
+
+void Streams::DenyWatchesAbove(const model::Namespace& space, const model::Namespace* old,
+                               absl::btree_set<model::StreamId>* affected) {
+  if (!sink_->HasOlderNode(space.path)) return;
+  index_.FindWatchersOf(space.path, &found_);
+  for (const TargetIndex::Targets* targets : found_) {
+    for (const auto& [place, watch] : *targets) {
+      const model::WatchTarget& target = watch->targets[place.target - watch->number].watch;
+      const Stream* stream = Find(place.stream);
+      if (stream == nullptr || stream->purpose != model::StreamPurpose::kClient ||
+          target.kind != model::WatchTarget::Kind::kSubtree) {
+        continue;
+      }
+      if (old != nullptr && acl::RoleIn(*old, stream->identities) == model::NamespaceRole::kNone) {
+        continue;
+      }
+      model::Error error = acl::CheckRole(space, model::NamespaceRole::kRead, stream->identities);
+      if (error.ok()) continue;
+      watch->denial = std::make_unique<model::Error>(std::move(error));
+      affected->insert(stream->id);
+    }
   }
 }
 
@@ -145,6 +171,7 @@ Streams::RefillResult Streams::ReviewWatches(Stream& stream, size_t* budget) {
 }
 
 model::Error Streams::ReviewWatch(const Stream& stream, Watch& watch) {
+  if (watch.denial != nullptr) return *watch.denial;
   const model::Namespace* entered = nullptr;
   for (Watch::Target& target : watch.targets) {
     const model::Namespace* space = target.ended ? nullptr : namespaces_->Of(target.watch.path);

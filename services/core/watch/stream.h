@@ -27,6 +27,7 @@ namespace pando::watch {
 //    live, write refused   → blocked           the Outbox is full
 //    live, AddWatch        → queued or reading if the watch starts in the past
 //    live, SetNamespaces   → queued            if it has to be reviewed
+//    live, a node hidden   → queued            to be reviewed
 //    blocked, Drained      → queued or reading
 //    reading               → queued or reading; blocked if refused
 //    queued                → live at the applied revision; blocked if refused
@@ -56,6 +57,8 @@ struct Watch {
   std::vector<Target> targets;
   size_t targets_left = 0;   // targets that have not ended
   uint64_t last_change = 0;  // the last one selected for it, as counted by Streams
+  // Set once a change has hidden a node from the watch. The next review ends it with this error.
+  std::unique_ptr<const model::Error> denial;
 };
 
 struct Stream {
@@ -92,6 +95,7 @@ struct Stream {
   // For the current batch.
   PendingEvents pending;
   std::vector<std::pair<Watch*, uint32_t>> ending;  // `once` targets that have their event in it
+  bool has_denial = false;  // The batch hides a node from one of the watches.
   // For the current change, which all watches share: whether the client may read its node and the
   // parent.
   uint64_t last_change = 0;

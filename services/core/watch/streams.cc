@@ -325,6 +325,32 @@ bool Streams::IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& t
          (!guarded_ || acl::MaySee(*namespaces_, change, stream.identities));
 }
 
+// Called for a change that the client may not see by `target`. Denies the watch if the client would
+// otherwise take its silence to mean that a node is unchanged. A node that the client has never
+// seen below the target is merely left out, and namespaces are handled by SetNamespaces.
+[[gnu::noinline]] void Streams::DenyIfHidden(Watch& watch, const model::WatchTarget& target,
+                                             uint32_t change_index, const model::Change& change) {
+  Stream& stream = *watch.stream;
+  if (stream.purpose != model::StreamPurpose::kClient || watch.denial != nullptr) return;
+  const bool of_children = target.kind == model::WatchTarget::Kind::kChildren;
+  if (guarded_ && !(of_children ? acl::MaySeeName(*namespaces_, change, stream.identities)
+                                : acl::MaySee(*namespaces_, change, stream.identities))) {
+    return;
+  }
+  if (change.path == target.path) {
+    if (stream.session && change.stat.ephemeral_owner == stream.session) return;
+  } else if (!of_children) {
+    const std::shared_ptr<const model::Acl> before = change.previous_acl();
+    if (before == nullptr || !AclAllows(*before, stream)) return;
+  }
+  watch.denial = std::make_unique<model::Error>(model::Error{
+      .reason = Reason::kPermissionDenied,
+      .path = of_children ? target.path : change.path,
+      .detail = "the watch has ended, because an ACL hides this node from the caller"});
+  stream.has_denial = true;
+  stream.pending.EventFor(change_index);  // This makes the caller Write the stream.
+}
+
 // Selects the current change for the stream's part of the current batch, if the client may see it
 // by the target with this number.
 void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
@@ -340,7 +366,9 @@ void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
   const bool visible = target.watch.kind == model::WatchTarget::Kind::kChildren
                            ? MayReadName(stream, change)
                            : MayRead(stream, change);
-  if (!visible && !IsOwnNodeDeleted(stream, target.watch, change)) return;
+  if (!visible && !IsOwnNodeDeleted(stream, target.watch, change)) {
+    return DenyIfHidden(watch, target.watch, change_index, change);
+  }
 
   model::StreamBatch::Selected& event = stream.pending.EventFor(change_index);
   if (visible) event.owner_only = false;
@@ -357,7 +385,8 @@ Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch)
   CHECK(revision > stream.last_sent);
   CHECK(revision > stream.cursor);
   CHECK(!stream.pending.empty());
-  model::WatchOutput* const output = stream.pending.Finish(batch);
+  // With a denial, the revision is written again after the review has ended the denied watches.
+  model::WatchOutput* const output = stream.has_denial ? nullptr : stream.pending.Finish(batch);
   const bool sendable = output != nullptr;
   const bool taken = sendable && sink_->TryWrite(stream.id, std::move(*output));
   stream.pending.Clear();
@@ -369,7 +398,11 @@ Streams::WriteResult Streams::Write(Stream& stream, const ChangeBatchPtr& batch)
     Advance(stream, revision - 1);
     SetPhase(stream, Phase::kBlocked);
     if (!sendable) {
-      Lose(stream, TooManyMatches(revision));
+      if (std::exchange(stream.has_denial, false)) {
+        stream.reviewed = model::WatchId();
+      } else {
+        Lose(stream, TooManyMatches(revision));
+      }
       ScheduleRefill(stream);  // no Drained follows
     }
     return WriteResult::kRefused;

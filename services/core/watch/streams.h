@@ -18,6 +18,9 @@
 // watch with a target in a namespace ends with PERMISSION_DENIED once its client is not a member.
 // A lagging stream also gets no change that the node's later ACL hides (acl/past_access.h).
 //
+// A client is told when its watch stops following a node. The watch ends with PERMISSION_DENIED
+// before the revision at which an ACL or a namespace hides a node that it was following.
+//
 // Owned by the replica; core thread only, except for Match. The Sink is called from within calls to
 // this class and must not call it back. Work that the call itself does not bound is done by Tick in
 // parts; until it is finished, NextDeadline returns the present.
@@ -88,6 +91,8 @@ class Streams {
     virtual void ReadChanges(model::Revision from) = 0;
     // Returns the ACL that a node has now, or null if there is no such node.
     virtual const model::Acl* PresentAcl(std::string_view /*path*/) { return nullptr; }
+    // Returns true if a node is at `path`, and was there before the applied revision.
+    virtual bool HasOlderNode(std::string_view /*path*/) { return false; }
     // Count the targets in a namespace, as io::SharedNamespaces does.
     virtual model::Error TryAddWatches(const model::Namespace& /*space*/, int64_t /*count*/) {
       return {};
@@ -199,6 +204,9 @@ class Streams {
   model::InspectedWatches Inspect(const model::WatchFilter& filter) const;
   absl::btree_map<model::SessionId, int64_t> TargetsBySession() const;
 
+  // The newest changes, up to the applied revision.
+  const ChangeRun& recent_changes() const { return window_.run(); }
+
   // The readers of the history also use these ACLs, and add those that they read from the change
   // log.
   model::LastAcls& last_acls() { return last_acls_; }
@@ -250,6 +258,8 @@ class Streams {
   bool MayReadName(Stream& stream, const model::Change& change) const;
   bool IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& target,
                         const model::Change& change) const;
+  void DenyIfHidden(Watch& watch, const model::WatchTarget& target, uint32_t change_index,
+                    const model::Change& change);
   void Select(Watch& watch, uint64_t target, uint32_t change_index, const model::Change& change);
   WriteResult Write(Stream& stream, const ChangeBatchPtr& batch);
   void RemoveEndingTargets(Stream& stream);
@@ -270,6 +280,10 @@ class Streams {
   void Tally(const Stream& stream, Watch::Target* target);
   // Undoes both for one target.
   void Release(const Stream& stream, model::NamespaceId space);
+  // Denies the watches of subtrees above `space` whose clients it shuts out for the first time, and
+  // adds their streams to `affected`. `old` is its former state, or null if it is new.
+  void DenyWatchesAbove(const model::Namespace& space, const model::Namespace* old,
+                        absl::btree_set<model::StreamId>* affected);
   // Ends the watches that cannot go on, and counts the others for their present namespaces.
   void Review(Stream& stream);
   RefillResult ReviewWatches(Stream& stream, size_t* budget);

@@ -1,8 +1,12 @@
 #include "codec/page_token.h"
 
+#include <cstdint>
+#include <limits>
+
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/wire.h"
+#include "codec/parts.h"
 
 namespace pando::codec {
 namespace {
@@ -15,9 +19,11 @@ std::string Prefix(std::string_view list) {
 
 }  // namespace
 
-// A path contains no NUL, so the separator is unambiguous.
+// A path contains no NUL, so the separator is unambiguous. The first word changes with the form of
+// the place, so that servers of two releases refuse each other's tokens instead of misreading them.
 std::string ListOf(std::string_view path, std::string_view prefix) {
-  std::string list(path);
+  std::string list = "children ";
+  list += path;
   list += '\0';
   list += prefix;
   return list;
@@ -35,6 +41,25 @@ bool ParsePageToken(std::string_view token, std::string_view list, std::string* 
   if (token.size() <= prefix.size() || !token.starts_with(prefix)) return false;
   *place = token.substr(prefix.size());
   return true;
+}
+
+std::string PlaceInChildren(const model::List::FirstPage& first_page, std::string_view after) {
+  std::string place;
+  base::Writer writer(&place);
+  Write(&writer, first_page.revision);
+  Write(&writer, first_page.parent);
+  writer.Bytes(after);
+  return place;
+}
+
+bool ParsePlaceInChildren(std::string_view place, model::List* list) {
+  base::Reader reader(place);
+  model::List::FirstPage& first_page = list->first_page.emplace();
+  Read(&reader, &first_page.revision);
+  Read(&reader, &first_page.parent);
+  list->after = reader.Bytes();
+  return reader.done() && !list->after.empty() &&
+         first_page.revision.value() <= uint64_t{std::numeric_limits<int64_t>::max()};
 }
 
 }  // namespace pando::codec

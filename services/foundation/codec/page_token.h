@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "model/query.h"
+
 namespace pando::codec {
 
 // Identifies the list of the children of `path` whose names start with `prefix`.
@@ -17,6 +19,11 @@ std::string PageToken(std::string_view list, std::string_view place);
 // place. Returns false if `token` belongs to another list.
 [[nodiscard]] bool ParsePageToken(std::string_view token, std::string_view list,
                                   std::string* place);
+
+// The place in a list of children: after the name `after`, in the state of the list's first page.
+std::string PlaceInChildren(const model::List::FirstPage& first_page, std::string_view after);
+// Sets the fields first_page and after of `*list`. Returns false if `place` is malformed.
+[[nodiscard]] bool ParsePlaceInChildren(std::string_view place, model::List* list);
 
 }  // namespace pando::codec
 

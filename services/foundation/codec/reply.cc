@@ -1,5 +1,6 @@
 #include "codec/reply.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -7,6 +8,8 @@
 #include "base/wire.h"
 #include "codec/parts.h"
 #include "codec/stored_detail.h"
+#include "model/limits.h"
+#include "model/usage.h"
 
 namespace pando::codec {
 namespace {
@@ -14,7 +17,13 @@ namespace {
 using base::Reader;
 using base::Writer;
 
-enum class Tag : uint8_t { kNone = 0, kOperation = 1, kTransaction = 2, kSession = 3 };
+enum class Tag : uint8_t {
+  kNone = 0,
+  kOperation = 1,
+  kTransaction = 2,
+  kSession = 3,
+  kTransactionWithData = 4,
+};
 
 void Write(Writer* w, const model::Error& error) {
   WriteEnum(w, error.reason);
@@ -83,6 +92,25 @@ void Read(Reader* r, model::TransactionResult* result, const model::Error& error
   }
 }
 
+// The data of each result follows a byte that is 0 if the data is null.
+std::string EncodeReadData(const model::TransactionResult& result) {
+  std::string bytes;
+  Writer w(&bytes);
+  for (const model::OperationResult& operation : result.results) {
+    w.Bool(bool{operation.data});
+    if (operation.data) w.Bytes(*operation.data);
+  }
+  return bytes;
+}
+bool DecodeReadData(std::string_view bytes, model::TransactionResult* result) {
+  Reader r(bytes);
+  for (model::OperationResult& operation : result->results) {
+    if (r.Bool()) operation.data = r.Bytes();
+  }
+  return r.done() && std::exchange(result->data_omitted, false) &&
+         std::ranges::any_of(result->results, [](const auto& one) { return bool{one.data}; });
+}
+
 void Write(Writer* w, const model::SessionResult& result) {
   codec::Write(w, result.session);
   codec::Write(w, result.attachment);
@@ -119,11 +147,43 @@ std::string EncodeReply(const model::Reply& reply) {
   return bytes;
 }
 
+std::string EncodeReplyWithData(const model::Reply& reply) {
+  const auto* transaction = std::get_if<model::TransactionResult>(&reply.result);
+  if (transaction == nullptr || !reply.ok()) return EncodeReply(reply);
+  bool has_data = false;
+  size_t data_bytes = 0;
+  for (const model::OperationResult& operation : transaction->results) {
+    has_data = has_data || operation.data;
+    data_bytes += model::DataBytes(operation.data.view());
+  }
+  if (!has_data || data_bytes > model::kKeptDataBytesMax) return EncodeReply(reply);
+  std::string bytes;
+  Writer w(&bytes);
+  codec::Write(&w, reply.revision);
+  Write(&w, reply.error);
+  WriteEnum(&w, Tag::kTransactionWithData);
+  w.Bytes(EncodeReadData(*transaction));
+  Write(&w, *transaction, reply.error);
+  return bytes;
+}
+
+std::optional<KeptData> KeptDataOf(std::string_view bytes) {
+  Reader r(bytes);
+  KeptData data;
+  codec::Read(&r, &data.revision);
+  if (r.Byte() != std::to_underlying(model::Reason::kOk) ||
+      r.Byte() != std::to_underlying(Tag::kTransactionWithData)) {
+    return std::nullopt;
+  }
+  data.bytes = r.Bytes().size();
+  return r.ok() ? std::optional(data) : std::nullopt;
+}
+
 bool DecodeReply(std::string_view bytes, model::Reply* reply) {
   Reader r(bytes);
   codec::Read(&r, &reply->revision);
   Read(&r, &reply->error);
-  switch (ReadEnum(&r, Tag::kNone, Tag::kSession)) {
+  switch (ReadEnum(&r, Tag::kNone, Tag::kTransactionWithData)) {
     case Tag::kNone:
       reply->result = std::monostate();
       break;
@@ -136,6 +196,13 @@ bool DecodeReply(std::string_view bytes, model::Reply* reply) {
     case Tag::kSession:
       Read(&r, &reply->result.emplace<model::SessionResult>());
       break;
+    case Tag::kTransactionWithData: {
+      const std::string_view data = r.Bytes();
+      auto* const transaction = &reply->result.emplace<model::TransactionResult>();
+      Read(&r, transaction, reply->error);
+      if (!reply->ok() || !DecodeReadData(data, transaction)) return false;
+      break;
+    }
   }
   return r.done();
 }

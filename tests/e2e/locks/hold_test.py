@@ -32,11 +32,13 @@ class Holds(SharedServerTest):
             self.assertGreater(second.read_until("fencing_token"), held["fencing_token"])
 
     def test_a_hold_outlasts_its_timeout_and_keeps_its_last_promise(self):
-        began = time.monotonic()
+        first_began = began = time.monotonic()
         first, held = self.hold("/promise", timeout_ms=6000)
-        second, _ = self.hold("/promise")
-        while held["certain_ms"] < 13_500:
-            held = first.read()
+        second, _ = self.hold("/promise", timeout_ms=90_000)
+        while began < first_began + 7.5:
+            first.finish()
+            began = time.monotonic()
+            first, held = self.hold("/promise", resume_token=held["resume_token"])
         first.call.socket.close()
         second.read_until("held")
         self.assertGreaterEqual(time.monotonic() - began, held["certain_ms"] / 1000)

@@ -80,7 +80,8 @@ class RecipeTest : public testing::Test {
     if (const auto* write = std::get_if<Waiter::Write>(&caller->step)) {
       caller->step = waiter.OnReply(Do(write->transaction, caller->session, write->attachment));
     } else if (const auto* read = std::get_if<Waiter::Read>(&caller->step)) {
-      caller->step = waiter.OnReply(Ask(read->query));
+      const model::Reply session = read->checks_session ? Renew(caller->session) : model::Reply();
+      caller->step = waiter.OnReply(session.ok() ? Ask(read->query) : session);
     } else if (std::holds_alternative<Waiter::Renew>(caller->step)) {
       caller->step = waiter.OnReply(Renew(caller->session));
     } else if (IsWoken(*caller)) {

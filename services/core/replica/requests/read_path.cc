@@ -34,6 +34,27 @@ bool IsWalkTooLarge(const model::Reply& reply) {
   return reply.error.reason == model::Reason::kTooLarge;
 }
 
+// Returns null unless the query asks for a later page of a list.
+const model::List::FirstPage* FirstPageOf(const model::Query& query) {
+  const auto* list = std::get_if<model::List>(&query.body);
+  return list != nullptr && list->first_page ? &*list->first_page : nullptr;
+}
+
+model::Reply Execute(const model::Query& query, const machine::Machine& machine,
+                     const watch::Streams& streams) {
+  const model::List::FirstPage* first_page = FirstPageOf(query);
+  if (first_page == nullptr) return machine.Query(query);
+  return machine.LaterPage(query, [&]() -> std::optional<std::vector<const model::ChangeBatch*>> {
+    const watch::ChangeRun& recent = streams.recent_changes();
+    if (first_page->revision + 1 < recent.from) return std::nullopt;
+    std::vector<const model::ChangeBatch*> batches;
+    for (size_t i = recent.FirstFrom(first_page->revision + 1); i < recent.batches.size(); ++i) {
+      batches.push_back(recent.batches[i].get());
+    }
+    return batches;
+  });
+}
+
 }  // namespace
 
 bool AsksForStatus(const io::Request& request) {
@@ -53,11 +74,17 @@ bool BypassesQueues(const io::Request& request, const Responder& responder) {
 }
 
 void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
+  // A server that catches up would show an old state, so it lets the leader say how far it must
+  // get.
+  const bool awaits_serving = arrived.consistency == io::Consistency::kWhileServing &&
+                              ctx_.serving->state() != Serving::State::kServing &&
+                              ReadsNodes(arrived) && !Is(model::Mutant::kCutOffServerAnswers);
+  if (awaits_serving) arrived.consistency = io::Consistency::kLinearizable;
   // Fast path: a local Get, which is the most common request, is answered at once if it has nothing
   // to wait for.
   const auto* query = std::get_if<model::Query>(&arrived.body);
   if (query != nullptr && std::holds_alternative<model::Get>(query->body) &&
-      arrived.consistency == io::Consistency::kLocal && ctx_.serving->readable() &&
+      arrived.consistency != io::Consistency::kLinearizable && ctx_.serving->readable() &&
       ctx_.MayWork() && arrived.min_revision <= ctx_.state.applied() &&
       ctx_.lanes.MayRead(responder)) {
     model::Reply reply = ctx_.state.machine().Query(*query);
@@ -65,6 +92,9 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
       AnswerQuery(responder, *query, std::move(reply));
       return ctx_.budget.Spend(1);
     }
+  }
+  if (const auto* first_page = query != nullptr ? FirstPageOf(*query) : nullptr) {
+    arrived.min_revision = std::max(arrived.min_revision, first_page->revision);
   }
   Read read{.request = std::move(arrived), .responder = std::move(responder)};
   const io::Request& request = read.request;
@@ -79,7 +109,7 @@ void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   read.deadline = std::min(request.deadline,
                            ctx_.now() + std::chrono::milliseconds(model::kMinRevisionWaitMsMax));
   if (!ctx_.serving->readable() && ReadsNodes(request)) {
-    if (read.granted && !read.needs)
+    if ((read.granted || awaits_serving) && !read.needs)
       read.deadline = std::min(read.deadline, ctx_.now() + Serving::kStartWaitMax);
     read.needs = std::max(read.needs, model::Revision(1));
   }
@@ -200,12 +230,19 @@ uint64_t ReadPath::CostOf(const Read& read) const {
   // Requests other than queries are never jobs. A LargeWalk that is too much for one turn is passed
   // to the scan thread.
   if (query == nullptr) return 0;
-  return std::holds_alternative<model::Get>(query->body) ? 1 : ctx_.state.machine().CostOf(*query);
+  if (std::holds_alternative<model::Get>(query->body)) return 1;
+  uint64_t cost = ctx_.state.machine().CostOf(*query);
+  if (const model::List::FirstPage* first_page = FirstPageOf(*query)) {
+    const watch::ChangeRun& recent = ctx_.state.streams().recent_changes();
+    cost += recent.batches.size() - recent.FirstFrom(first_page->revision + 1);
+  }
+  return cost;
 }
 
 void ReadPath::RunRead(Read&& read) {
   if (const auto* query = std::get_if<model::Query>(&read.request.body)) {
-    AnswerQuery(read.responder, *query, ctx_.state.machine().Query(*query));
+    AnswerQuery(read.responder, *query,
+                Execute(*query, ctx_.state.machine(), ctx_.state.streams()));
   } else if (const auto* keep_alive = std::get_if<io::KeepAlive>(&read.request.body)) {
     sessions_.KeepAlive(keep_alive->session, std::move(read.responder));
   } else if (std::holds_alternative<io::GetStatus>(read.request.body)) {
@@ -330,7 +367,9 @@ void ReadPath::StartJob(Read&& queued) {
       std::make_shared<const model::Query>(std::get<model::Query>(std::move(queued.request.body)));
   const auto reply = std::make_shared<model::Reply>();
   jobs_.Start(
-      [query, reply](AppliedState::Contents& state) { *reply = state.machine->Query(*query); },
+      [query, reply](AppliedState::Contents& state) {
+        *reply = Execute(*query, *state.machine, state.streams);
+      },
       [this, responder = queued.responder, query, reply] {
         AnswerQuery(responder, *query, std::move(*reply));
       });

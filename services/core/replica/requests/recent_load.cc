@@ -2,12 +2,13 @@
 
 #include <algorithm>
 #include <chrono>
-#include <utility>
+#include <span>
 #include <variant>
 #include <vector>
 
 #include "acl/names.h"
 #include "acl/permission.h"
+#include "base/hash.h"
 #include "base/utf8.h"
 #include "machine/command_traits.h"
 
@@ -16,78 +17,133 @@ namespace {
 
 constexpr base::Duration kLoadPeriod = std::chrono::minutes(10);
 constexpr size_t kLoadNameBytesMax = 512;
-// The first requests of each second, up to this number, are all counted. Later ones are sampled,
-// with growing gaps between the samples.
-constexpr uint64_t kUnsampledRequests = 32;
+// This many bytes raise the rank of a counter as much as one request does.
+constexpr int64_t kLoadBytesOfRank = 4'096;
+// A counter that is taken over moves its load to the minute's table only if that is worth this
+// much rank. A table is too slow for each of many names that are used once.
+constexpr int64_t kLoadMovedMin = 16;
+
+std::string_view SessionNameOf(model::SessionId id, const machine::Machine& machine) {
+  const session::Session* const session = machine.FindSession(id);
+  if (session == nullptr || session->client == nullptr) return {};
+  return session->client->name;
+}
 
 // Returns "" for a request of the server itself, which has the superuser's identity and no other.
-std::string ClientNameOf(const auto& request, const machine::Machine& machine) {
-  std::string name = acl::NamesOf(request.identities);
-  if (std::ranges::count(request.identities, acl::kSuper) > 0) {
-    std::vector<model::Identity> others = request.identities;
+std::string ClientNameOf(const model::Identities& identities, std::string_view session_name) {
+  std::string name = acl::NamesOf(identities);
+  if (std::ranges::count(identities, acl::kSuper) > 0) {
+    std::vector<model::Identity> others = identities;
     std::erase(others, acl::kSuper);
     name = acl::NamesOf(others);
     if (name.empty()) return "";
   }
-  const session::Session* const session = machine.FindSession(request.session);
-  if (session != nullptr && session->client != nullptr && !session->client->name.empty()) {
-    name.append(" ").append(session->client->name);
-  }
+  if (!session_name.empty()) name.append(" ").append(session_name);
   return name;
+}
+
+size_t BytesOfRead(const model::ManyResult::Part& part) {
+  if (const auto* node = std::get_if<model::OperationResult>(&part)) {
+    return model::DataBytes(node->data.view());
+  }
+  const auto* names = std::get_if<model::NamesResult>(&part);
+  return names != nullptr ? names->names.bytes() : 0;
 }
 
 }  // namespace
 
-void RecentLoad::BeginSecond(base::Instant now) {
-  second_end_ = now + std::chrono::seconds(1);
-  samples_ = 0;
-  gap_ = until_sample_ = 1;
-  if (!minutes_.empty() && now < minutes_.back().end) return;
-  minutes_.push_back({now + std::chrono::minutes(1), {}, {}});
-  while (minutes_.front().end + kLoadPeriod <= now) minutes_.pop_front();
-}
-
-// The gaps between samples are random. With a fixed gap, a client that repeats a cycle of requests
-// could always be sampled at the same request.
-int64_t RecentLoad::TakeSample() {
-  ++samples_;
-  until_sample_ = static_cast<int64_t>(
-      rng_.Between(1, 1 + 2 * (samples_ - std::min(samples_, kUnsampledRequests))));
-  return std::exchange(gap_, until_sample_);
-}
-
-void RecentLoad::Add(const model::Query& query, size_t bytes, int64_t weight,
-                     const machine::Machine& machine) {
-  const Sums sums{weight, weight * static_cast<int64_t>(bytes)};
-  const auto add_path = [&](const auto& body) {
-    if constexpr (requires { body.path; }) AddTo(&minutes_.back().paths, body.path, sums);
-  };
-  std::visit(add_path, query.body);
+void RecentLoad::Count(const model::Query& query, const model::Reply& reply,
+                       const machine::Machine& machine, base::Instant now) {
+  if (now >= minute_end_) BeginMinute(now);
+  const size_t bytes = model::BytesOf(reply);
+  CountClient(query.identities, query.session, bytes, machine);
+  std::visit(
+      [&](const auto& body) {
+        if constexpr (requires { body.path; }) CountPath(body.path, bytes);
+      },
+      query.body);
   const auto* many = std::get_if<model::ReadMany>(&query.body);
-  if (many != nullptr && !many->reads.empty())
-    std::visit(add_path, many->reads[rng_.Between(0, many->reads.size() - 1)]);
-  AddTo(&minutes_.back().clients, ClientNameOf(query, machine), sums);
+  if (many == nullptr) return;
+  const auto* result = std::get_if<model::ManyResult>(&reply.result);
+  for (size_t i = 0; i < many->reads.size(); ++i) {
+    const bool was_read = result != nullptr && i < result->parts.size();
+    const size_t read_bytes = was_read ? BytesOfRead(result->parts[i]) : 0;
+    std::visit([&](const auto& read) { CountPath(read.path, read_bytes); }, many->reads[i]);
+  }
 }
 
-// A transaction is attributed to the path of its largest operation.
-void RecentLoad::Add(const model::Command& command, int64_t weight,
-                     const machine::Machine& machine) {
-  Sums sums{.requests = weight};
-  std::string_view path;
-  size_t largest = 0;
+void RecentLoad::Count(const model::Command& command, const machine::Machine& machine,
+                       base::Instant now) {
+  if (now >= minute_end_) BeginMinute(now);
+  size_t all_bytes = 0;
   machine::ForEachOperation(command.body, [&](const auto& operation) {
     const size_t bytes = machine::DataBytesOf(operation);
-    sums.bytes += weight * static_cast<int64_t>(bytes);
-    if (path.empty() || bytes > largest) path = operation.path;
-    largest = std::max(largest, bytes);
+    CountPath(operation.path, bytes);
+    all_bytes += bytes;
   });
-  AddTo(&minutes_.back().paths, path, sums);
-  AddTo(&minutes_.back().clients, ClientNameOf(command, machine), sums);
+  CountClient(command.identities, command.session, all_bytes, machine);
+}
+
+void RecentLoad::BeginMinute(base::Instant now) {
+  const auto close = [](Counters* counters, Table* table) {
+    for (Counter& counter : *counters) {
+      AddTo(table, counter.name, counter.sums);
+      counter = {};
+    }
+    KeepHeaviest(table);
+  };
+  if (!minutes_.empty()) {
+    close(&clients_, &minutes_.back().clients);
+    close(&paths_, &minutes_.back().paths);
+  }
+  minute_end_ = now + std::chrono::minutes(1);
+  minutes_.push_back({now, {}, {}});
+  while (minutes_.front().start + kLoadPeriod < now) minutes_.pop_front();
+}
+
+void RecentLoad::CountPath(std::string_view path, size_t bytes) {
+  Counter& counter = CountIn(&paths_, base::Hash64(path), bytes, &minutes_.back().paths);
+  if (counter.sums.requests == 1) counter.name = path.substr(0, kLoadNameBytesMax);
+}
+
+void RecentLoad::CountClient(const model::Identities& identities, model::SessionId session,
+                             size_t bytes, const machine::Machine& machine) {
+  // A list of identities never changes, and `last_client_` keeps its address from being reused.
+  if (&identities.list() != &last_client_.identities.list() || session != last_client_.session) {
+    uint64_t hash = base::Hash64(SessionNameOf(session, machine));
+    for (const model::Identity& identity : identities) {
+      hash = base::Hash64(identity.id, base::Hash64(identity.scheme, hash));
+    }
+    last_client_ = {identities, session, hash};
+  }
+  Counter& counter = CountIn(&clients_, last_client_.hash, bytes, &minutes_.back().clients);
+  if (counter.sums.requests > 1) return;
+  counter.name.assign(ClientNameOf(identities, SessionNameOf(session, machine)), 0,
+                      kLoadNameBytesMax);
+}
+
+RecentLoad::Counter& RecentLoad::CountIn(Counters* counters, uint64_t hash, size_t bytes,
+                                         Table* table) {
+  const std::span<Counter, kCountersOfName> candidates(
+      &(*counters)[hash % (kCounters / kCountersOfName) * kCountersOfName], kCountersOfName);
+  auto counter = std::ranges::find(candidates, hash, &Counter::hash);
+  if (counter == candidates.end()) {
+    counter = std::ranges::min_element(candidates, {}, &Counter::rank);
+    if (counter->sums.requests + counter->sums.bytes / kLoadBytesOfRank >= kLoadMovedMin) {
+      AddTo(table, counter->name, counter->sums);
+    }
+    counter->hash = hash;
+    counter->sums = {};
+    counter->name.clear();
+  }
+  counter->rank += 1 + static_cast<int64_t>(bytes) / kLoadBytesOfRank;
+  counter->sums.requests += 1;
+  counter->sums.bytes += static_cast<int64_t>(bytes);
+  return *counter;
 }
 
 void RecentLoad::AddTo(Table* table, std::string_view name, Sums sums) {
   if (name.empty()) return;
-  name = name.substr(0, kLoadNameBytesMax);
   auto found = table->find(name);
   if (found == table->end()) {
     if (table->size() >= 8 * kKeptMax) KeepHeaviest(table);
@@ -111,18 +167,21 @@ void RecentLoad::KeepHeaviest(Table* table) {
 }
 
 void RecentLoad::Report(base::Instant now, model::SessionActivity* activity) const {
-  const auto report = [&](Table Minute::* table, std::vector<model::Load>* loads) {
+  const auto report = [&](Table Minute::* table, const Counters& counters,
+                          std::vector<model::Load>* loads) {
     Table all;
     for (const Minute& minute : minutes_) {
-      if (minute.end + kLoadPeriod <= now) continue;
+      if (minute.start + kLoadPeriod < now) continue;
       for (const auto& [name, sums] : minute.*table) AddTo(&all, name, sums);
+      if (&minute != &minutes_.back()) continue;
+      for (const Counter& counter : counters) AddTo(&all, counter.name, counter.sums);
     }
     KeepHeaviest(&all);
     for (const auto& [name, sums] : all)
       loads->push_back({base::ToUtf8(name), sums.requests, sums.bytes});
   };
-  report(&Minute::clients, &activity->clients);
-  report(&Minute::paths, &activity->paths);
+  report(&Minute::clients, clients_, &activity->clients);
+  report(&Minute::paths, paths_, &activity->paths);
 }
 
 }  // namespace pando::replica

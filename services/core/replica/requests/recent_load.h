@@ -1,9 +1,9 @@
-// RecentLoad estimates which clients and paths have had the most requests and bytes on this server
-// in the last ten minutes. A client is identified by its address, identities and name, and not by
-// its session. So a client that opens a new session for each request is found too.
+// RecentLoad counts which clients and paths have had the most requests and bytes on this server in
+// the last ten minutes. A client is identified by its address, identities and name, and not by its
+// session. So a client that opens a new session for each request is found too.
 //
-// A busy server counts only a sample of its small requests. For each minute, only the clients and
-// paths with the highest load are kept.
+// No number is higher than the truth. It is lower if its name had to make room for others, which
+// happens to those with the least load. A name that is new gets a counter at once.
 //
 // Owned by the replica; core thread only.
 #ifndef PANDO_REPLICA_REQUESTS_RECENT_LOAD_H_
@@ -18,7 +18,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/rng.h"
 #include "base/time.h"
 #include "machine/machine.h"
 #include "model/inspection.h"
@@ -32,51 +31,60 @@ class RecentLoad {
 
   // Counts a query that is being answered.
   void Count(const model::Query& query, const model::Reply& reply, const machine::Machine& machine,
-             base::Instant now) {
-    const size_t bytes = model::BytesOf(reply);
-    if (const int64_t weight = WeightOf(bytes, now)) Add(query, bytes, weight, machine);
-  }
-  // Counts an admitted command. `bytes` is its approximate size.
-  void Count(const model::Command& command, size_t bytes, const machine::Machine& machine,
-             base::Instant now) {
-    if (const int64_t weight = WeightOf(bytes, now)) Add(command, weight, machine);
-  }
+             base::Instant now);
+  // Counts an admitted command. Each operation of a transaction counts as a request for its path.
+  void Count(const model::Command& command, const machine::Machine& machine, base::Instant now);
 
   void Report(base::Instant now, model::SessionActivity* activity) const;
 
  private:
+  static constexpr size_t kCounters = 1'024;
+  // A name can have one of this many adjacent counters.
+  static constexpr size_t kCountersOfName = 4;
+
   struct Sums {
     int64_t requests = 0;
     int64_t bytes = 0;
   };
   using Table = std::map<std::string, Sums, std::less<>>;
   struct Minute {
-    base::Instant end;
+    base::Instant start;
     Table clients;
     Table paths;
   };
 
-  // Returns the number of requests that this request represents in the statistics, or 0 if it is
-  // not sampled.
-  int64_t WeightOf(size_t bytes, base::Instant now) {
-    if (now >= second_end_) BeginSecond(now);
-    if (bytes >= base::kSharedBytesMin) return 1;
-    return --until_sample_ > 0 ? 0 : TakeSample();
-  }
-  void BeginSecond(base::Instant now);
-  int64_t TakeSample();
-  void Add(const model::Query& query, size_t bytes, int64_t weight,
-           const machine::Machine& machine);
-  void Add(const model::Command& command, int64_t weight, const machine::Machine& machine);
+  // Counters count the present minute with the algorithm Space-Saving (Metwally, Agrawal and El
+  // Abbadi, 2005): a new name takes over the counter with the lowest rank, and continues that rank.
+  // So it cannot be kept out by names that were busy before.
+  struct Counter {
+    uint64_t hash = 0;  // The hash of the name.
+    int64_t rank = 0;   // The load of all names that have had this counter.
+    Sums sums;          // The load of the name since it has taken this counter over.
+    std::string name;
+  };
+  using Counters = std::vector<Counter>;
+
+  void BeginMinute(base::Instant now);
+  void CountPath(std::string_view path, size_t bytes);
+  void CountClient(const model::Identities& identities, model::SessionId session, size_t bytes,
+                   const machine::Machine& machine);
+  // Counts a request for the name with this `hash`, and returns its counter. If that has been taken
+  // over, its name is empty, and what it had counted may have been moved to `table`.
+  static Counter& CountIn(Counters* counters, uint64_t hash, size_t bytes, Table* table);
   static void AddTo(Table* table, std::string_view name, Sums sums);
   static void KeepHeaviest(Table* table);
 
+  // The last minute is the present one. Its tables lack what the counters still have.
   std::deque<Minute> minutes_;
-  base::Instant second_end_;
-  uint64_t samples_ = 0;  // The number of samples in the current second.
-  int64_t gap_ = 1;
-  int64_t until_sample_ = 1;
-  base::Rng rng_{1};
+  base::Instant minute_end_;
+  Counters clients_ = Counters(kCounters);
+  Counters paths_ = Counters(kCounters);
+  // The requests of a connection arrive in runs, so the hash of the last client is kept.
+  struct {
+    model::Identities identities;
+    model::SessionId session;
+    uint64_t hash = 0;
+  } last_client_;
 };
 
 }  // namespace pando::replica

@@ -175,14 +175,18 @@ void Requests::OnRequest(io::Request&& request, Responder responder, Arrival arr
 }
 
 // What a server that has stopped serving still answers: operators may look at it, change the
-// members and save its state. Without a majority no newer state is known, so local reads go on.
+// members and save its state. Without a majority, it also answers the reads that accept an old
+// state.
 Error Requests::CheckServing(const io::Request& request) const {
   if (ctx_.shutting_down()) return ctx_.NotServing();
   if (AsksForStatus(request)) return {};
   const bool needs_leader = std::holds_alternative<model::Command>(request.body) ||
                             std::holds_alternative<io::KeepAlive>(request.body) ||
                             request.consistency == io::Consistency::kLinearizable;
-  return ctx_.RefusesAll() || needs_leader || (ReadsNodes(request) && ctx_.serving->outdated())
+  const bool needs_serving = request.consistency == io::Consistency::kWhileServing &&
+                             !Is(model::Mutant::kCutOffServerAnswers);
+  return ctx_.RefusesAll() || needs_leader ||
+                 (ReadsNodes(request) && (needs_serving || ctx_.serving->outdated()))
              ? ctx_.NotServing()
              : Error();
 }
@@ -292,7 +296,7 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   // It is sent with the next Flush, together with the others of this turn.
   if (admitted.returns_data) ctx_.lanes.HoldBackIfFar(responder);
   ctx_.budget.Spend(1 + admitted.bytes / model::kKiB);
-  ctx_.load.Count(command, admitted.bytes, ctx_.state.machine(), ctx_.now());
+  ctx_.load.Count(command, ctx_.state.machine(), ctx_.now());
   if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
   if (deadline == base::kNever && arrival.commit_timeout != base::Duration()) {
     deadline = ctx_.now() + arrival.commit_timeout;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "acl/permission.h"
 #include "admission/demand.h"
 
 namespace pando::replica {
@@ -26,6 +27,22 @@ model::Error EnterNamespaces(Context& ctx, const std::vector<model::WatchTarget>
   }
   for (const model::Namespace* space : entered) {
     ctx.joins.OnEntered(machine, *space, session, identities);
+  }
+  return {};
+}
+
+model::Error CheckReadable(const machine::Machine& machine,
+                           const std::vector<model::WatchTarget>& targets, model::SessionId session,
+                           const std::vector<model::Identity>& identities) {
+  for (const model::WatchTarget& target : targets) {
+    const model::Acl* acl = machine.AclOf(target.path);
+    if (acl == nullptr || acl::Allows(*acl, model::kRead, identities)) continue;
+    if (session && machine.StatOf(target.path)->ephemeral_owner == session) continue;
+    return {.reason = model::Reason::kPermissionDenied,
+            .path = target.path,
+            .detail =
+                "a watch needs the permission READ, which the node's ACL does not give the "
+                "caller"};
   }
   return {};
 }

@@ -26,6 +26,12 @@ namespace pando::replica {
 base::Instant ReserveWatch(Context& ctx, const std::vector<model::WatchTarget>& targets,
                            bool send_initial, const std::vector<model::Identity>& identities);
 
+// Returns PERMISSION_DENIED if the node of a target exists, and its ACL hides it from the client. A
+// session may watch its own ephemeral node all the same, so that it learns of the node's deletion.
+model::Error CheckReadable(const machine::Machine& machine,
+                           const std::vector<model::WatchTarget>& targets, model::SessionId session,
+                           const std::vector<model::Identity>& identities);
+
 }  // namespace pando::replica
 
 #endif  // PANDO_REPLICA_WATCHES_WATCH_ENTRY_H_

@@ -20,6 +20,7 @@ void WatchUpdates::Open(io::MultiplexedOpen open) {
   const bool is_internal = open.purpose == model::StreamPurpose::kInternal;
   Client& client = clients_[id] = {.outbox = std::move(open.outbox),
                                    .is_internal = is_internal,
+                                   .obeys_acls = open.purpose == model::StreamPurpose::kClient,
                                    .session = open.session,
                                    .identities = open.identities};
   if (Refuses(open)) return End(id, ctx_.NotServing());
@@ -151,6 +152,9 @@ void WatchUpdates::AddWatch(model::StreamId id, Client& client, io::WatchUpdate:
 bool WatchUpdates::Enter(model::StreamId id, const Client& client,
                          const io::WatchUpdate::Add& add) {
   model::Error error = EnterNamespaces(ctx_, add.targets, client.session, client.identities);
+  if (error.ok() && client.obeys_acls) {
+    error = CheckReadable(ctx_.state.machine(), add.targets, client.session, client.identities);
+  }
   if (!error.ok()) {
     Write(id, model::WatchEnded{add.watch, std::make_shared<model::Error>(std::move(error))});
     return false;
@@ -255,6 +259,11 @@ void WatchUpdates::ReadChanges(model::Revision from) {
 
 const model::Acl* WatchUpdates::PresentAcl(std::string_view path) {
   return ctx_.state.machine().AclOf(path);
+}
+
+bool WatchUpdates::HasOlderNode(std::string_view path) {
+  const std::optional<model::Stat> stat = ctx_.state.machine().StatOf(path);
+  return stat && stat->create_revision < ctx_.state.applied();
 }
 
 model::Error WatchUpdates::TryAddWatches(const model::Namespace& space, int64_t count) {

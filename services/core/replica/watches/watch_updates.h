@@ -41,7 +41,10 @@ class WatchUpdates final : public watch::Streams::Sink {
 
   // Returns true if Open would refuse the stream without using the state.
   bool Refuses(const io::MultiplexedOpen& open) const {
-    return ctx_.serving->outdated() && open.purpose != model::StreamPurpose::kInternal;
+    if (open.purpose == model::StreamPurpose::kClient) {
+      return ctx_.serving->state() != Serving::State::kServing;
+    }
+    return open.purpose == model::StreamPurpose::kWaiter && ctx_.serving->outdated();
   }
   void Open(io::MultiplexedOpen open);
   // These four ignore unknown streams.
@@ -71,6 +74,7 @@ class WatchUpdates final : public watch::Streams::Sink {
   void End(model::StreamId id, model::Error error) override;
   void ReadChanges(model::Revision from) override;
   const model::Acl* PresentAcl(std::string_view path) override;
+  bool HasOlderNode(std::string_view path) override;
   model::Error TryAddWatches(const model::Namespace& space, int64_t count) override;
   void AddWatches(model::NamespaceId space, int64_t count) override;
   bool HasMemoryForWatches(size_t bytes) override;
@@ -81,6 +85,7 @@ class WatchUpdates final : public watch::Streams::Sink {
   struct Client {
     std::shared_ptr<io::MultiplexedStream> outbox;
     bool is_internal = false;
+    bool obeys_acls = false;
     model::SessionId session;
     std::vector<model::Identity> identities;
     std::list<io::WatchUpdate> updates;

@@ -273,7 +273,7 @@ bool Call::TryWriteHeader(model::Revision revision, v1::ResponseHeader* out) {
     ordered_through_ = revision;
     stream_revision_.reset();
     const model::Query query{.session = session, .body = model::GetRevision{}};
-    io::RequestBatch batch{.sink = shared_from_this()};
+    io::RequestBatch batch{.sink = shared_from_this(), .may_be_old = true};
     batch.requests.push_back(
         {.tag = kStreamRevisionTag, .token_hash = caller_.token_hash, .body = query});
     // Each call has at most one such request, so a full inbox does not refuse it.
@@ -339,7 +339,8 @@ io::Request Call::ReadOf(decltype(io::Request::body) body) const {
 }
 
 io::RequestBatch Call::BatchOf(io::Request&& request) {
-  io::RequestBatch batch{.sink = shared_from_this(), .bytes = request_bytes_};
+  io::RequestBatch batch{
+      .sink = shared_from_this(), .bytes = request_bytes_, .may_be_old = !renews_session_};
   batch.requests.push_back(std::move(request));
   return batch;
 }

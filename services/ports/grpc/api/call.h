@@ -138,6 +138,10 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   void CountOperation(base::Instant began, const model::Error& error) const;
 
   io::RequestBatch BatchOf(io::Request&& request);
+  // The call's later requests are the server's own work. They do not show that the client is alive,
+  // so they do not renew its session.
+  void StopRenewing() { renews_session_ = false; }
+  bool renews_session() const { return renews_session_; }
   // Returns OVERLOADED if the core cannot take the request now. The core always takes requests that
   // keep or end a session, or that may release a lock.
   [[nodiscard]] model::Error TryPost(io::Request&& request, bool from_new_connection = false);
@@ -221,6 +225,7 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   Buffer unstarted_;              // This result of NextResponse waits for memory.
   bool has_large_write_ = false;  // The present write is registered with CallMemory.
   bool takes_replies_after_end_ = false;
+  bool renews_session_ = true;
   bool inbox_full_ = false;  // The Inbox has refused a batch, and is going to pump the call.
   bool may_read_ = true;     // No read is in progress, and the client may send more.
   bool writing_ = false;

@@ -245,6 +245,8 @@ Error FromProto(const v1::RequestHeader& in, model::ClusterId cluster, Header* o
   PANDO_RETURN_IF_INVALID(CheckNotNegative("min_revision", in.min_revision()));
   switch (in.consistency()) {
     case v1::CONSISTENCY_UNSPECIFIED:
+      out->consistency = io::Consistency::kWhileServing;
+      break;
     case v1::CONSISTENCY_LOCAL:
       out->consistency = io::Consistency::kLocal;
       break;
@@ -335,12 +337,20 @@ Error FromProto(const v1::TransactRequest& in, size_t value_bytes_max, model::Tr
 
 Error FromProto(const v1::GetRequest& in, model::Get* out) { return ParseFrequent(in, 0, out); }
 
+Error ReadPageToken(const v1::ListRequest& in, model::List* out) {
+  if (in.page_token().empty()) return {};
+  std::string place;
+  if (codec::ParsePageToken(in.page_token(), codec::ListOf(in.path(), in.prefix()), &place) &&
+      codec::ParsePlaceInChildren(place, out)) {
+    return {};
+  }
+  return InvalidArgument("page_token is not from a list with this path and prefix");
+}
+
 Error FromProto(const v1::ListRequest& in, model::List* out) {
   PANDO_RETURN_IF_INVALID(CheckPath(in.path()));
   PANDO_RETURN_IF_INVALID(CheckNotNegative("page_size", in.page_size()));
-  if (!codec::ParsePageToken(in.page_token(), codec::ListOf(in.path(), in.prefix()), &out->after)) {
-    return InvalidArgument("page_token is not from a list with this path and prefix");
-  }
+  PANDO_RETURN_IF_INVALID(ReadPageToken(in, out));
   out->path = in.path();
   out->page_size = static_cast<uint32_t>(in.page_size());
   out->prefix = in.prefix();

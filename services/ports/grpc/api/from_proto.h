@@ -33,7 +33,7 @@ struct Header {
   model::RequestId request;
   model::RequestId first_outstanding;
   model::Revision min_revision;
-  io::Consistency consistency = io::Consistency::kLocal;
+  io::Consistency consistency = io::Consistency::kWhileServing;
 };
 // `cluster` is this server's own; none until it is known.
 [[nodiscard]] model::Error FromProto(const v1::RequestHeader& in, model::ClusterId cluster,
@@ -46,6 +46,9 @@ struct Header {
                                      model::Set* out);
 [[nodiscard]] model::Error FromProto(const v1::TransactRequest& in, size_t value_bytes_max,
                                      model::Transaction* out);
+
+// Sets the fields of `*out` that the request's page token stands for.
+[[nodiscard]] model::Error ReadPageToken(const v1::ListRequest& in, model::List* out);
 
 [[nodiscard]] model::Error FromProto(const v1::DeleteRequest& in, model::Delete* out);
 [[nodiscard]] model::Error FromProto(const v1::SetAclRequest& in, model::SetAcl* out);

@@ -168,8 +168,8 @@ model::Error GetAtRevision(HistoryCall* call, const v1::GetAtRevisionRequest& in
       return ReadPastNode(call, in, reply, out);
     // The requested revision is beyond this server's. The server may just be behind the one from
     // which the client has the revision, so a local read is repeated as a linearizable one.
-    if (std::exchange(call->caller().header.consistency, io::Consistency::kLinearizable) ==
-        io::Consistency::kLocal) {
+    if (std::exchange(call->caller().header.consistency, io::Consistency::kLinearizable) !=
+        io::Consistency::kLinearizable) {
       return GetAtRevision(call, in, out);
     }
     return InvalidArgument(absl::StrCat("revision ", in.revision(),

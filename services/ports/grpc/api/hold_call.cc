@@ -15,11 +15,11 @@
 namespace pando::api {
 namespace {
 
-constexpr int kRenewalsPerTimeout = 5;
-constexpr base::Duration kRenewalRetryDelay = std::chrono::milliseconds(100);
+constexpr int kCallsPerTimeout = 3;
+constexpr int kResponsesPerTimeout = 5;
 // The clocks of the client and the server may drift apart by one part in so many.
 constexpr int kClockDriftParts = 10'000;
-// A call of Hold ends after this time, and the client has to repeat it. Only a new call proves that
+// A call of Hold ends after this time at the latest. Only a new call proves that
 // the client is alive. An open connection does not, because a proxy answers the pings for a client
 // that has stopped.
 constexpr base::Duration kHoldCallAgeMax = std::chrono::seconds(30);
@@ -121,30 +121,25 @@ void HoldCall::Renew() {
   Ask(kRenew, recipe::Waiter::Renew());
 }
 
-void HoldCall::RenewAfter(base::Duration delay) {
-  const base::Duration left = began_ + kHoldCallAgeMax - server_->options().now();
-  if (delay < left) return SetAlarm(delay, [this] { Renew(); });
-  SetAlarm(std::max(left, base::Duration(0)), [this] {
-    EndWithStatus({grpc::StatusCode::UNAVAILABLE,
-                   "a call of Hold lasts 30 s at most: repeat it with the resume_token"});
-  });
-}
-
+// After an error, the client tries another server.
 void HoldCall::OnRenewed(const model::Reply& reply) {
-  if (!reply.ok()) {
-    // If the holder has started and the error is temporary, the call retries the renewal, for
-    // example until there is a new leader. Otherwise it ends, so that the client tries another
-    // server.
-    const bool waits = holder_ && server_->serving() && IsRetriable(reply.error.reason);
-    return waits ? RenewAfter(kRenewalRetryDelay) : EndWith(reply.error);
-  }
+  if (!reply.ok()) return EndWith(reply.error);
   const auto& session = std::get<model::SessionResult>(reply.result);
   const base::Duration timeout = std::chrono::milliseconds(session.timeout_ms);
   const base::Duration end = age_at_renewal_ + std::chrono::milliseconds(session.time_left_ms);
   certain_ = end - end / kClockDriftParts;
   response_due_ = true;
-  RenewAfter(timeout / kRenewalsPerTimeout);
-  if (!holder_) StartHolder();
+  const base::Duration lifetime = std::min(timeout / kCallsPerTimeout, kHoldCallAgeMax);
+  const base::Duration pause = std::min(timeout / kResponsesPerTimeout, lifetime);
+  SetAlarm(pause, [this, rest = lifetime - pause] {
+    response_due_ = true;
+    SetAlarm(rest, [this] {
+      EndWithStatus({grpc::StatusCode::UNAVAILABLE,
+                     "only a new call renews a hold: repeat this one with the resume_token"});
+    });
+  });
+  StopRenewing();
+  StartHolder();
 }
 
 void HoldCall::StartHolder() {

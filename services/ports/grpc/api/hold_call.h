@@ -1,5 +1,5 @@
-// HoldCall is one Hold stream (hold.proto). It opens or resumes a session, renews it at intervals,
-// and meanwhile executes the steps of a recipe::Holder.
+// HoldCall is one Hold stream (hold.proto). It opens or resumes a session, renews it once, and
+// then executes the steps of a recipe::Holder until it is time for the client to call again.
 //
 // Like every Call, it runs on the loop's thread, and the loop owns it until OnDone (api/call.h).
 //
@@ -27,8 +27,7 @@ class HoldCall : public Call {
   model::Error Serve(const v1::HoldRequest& request);
 
  private:
-  // A Purpose is the tag of a request to the core, by which OnReply tells the replies apart. A
-  // renewal and a step of the holder can be in progress at the same time.
+  // A Purpose is the tag of a request to the core, by which OnReply tells the replies apart.
   enum Purpose : uint8_t { kOpen, kRenew, kStep };
 
   model::Error ReadRequest();
@@ -36,7 +35,6 @@ class HoldCall : public Call {
   Buffer NextResponse() override;
   void Release() override;
   void Renew();
-  void RenewAfter(base::Duration delay);
   void OnRenewed(const model::Reply& reply);
   void StartHolder();
   void Execute(recipe::Waiter::Step step);
@@ -51,16 +49,17 @@ class HoldCall : public Call {
   bool client_has_token_ = false;
   std::optional<recipe::Holder> holder_;
   WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};
-  // This is the time from the start of the call until the latest renewal was requested.
+  // This is the time from the start of the call until the renewal was requested.
   base::Duration age_at_renewal_{0};
   // The session cannot expire until this long after the start of the call (`began_`).
   base::Duration certain_{0};
   // This is the highest revision of all replies so far.
   model::Revision revision_;
-  // These two are from the reply to the last successful renewal.
+  // These two are from the reply to the renewal.
   model::Revision renewal_revision_;
   model::Revision renewal_stream_revision_;
-  // This is true if the client has not yet been told of the latest renewal or fencing token.
+  // This is true if the client has not yet been told of the renewal or the fencing token, or if a
+  // fifth of the timeout has passed.
   bool response_due_ = false;
 };
 

@@ -147,10 +147,11 @@ model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in
 // Returns the call's root, if the ensemble knows roots. To find that out, it asks for an empty page
 // of namespaces: the state machine refuses that query until it knows namespaces.
 model::Error GetRoot(UnaryCall* call, const v1::GetRootRequest&, v1::GetRootResponse* out) {
-  // The read is then linearizable, so that a server that merely lags does not report an unfinished
-  // upgrade.
-  if (!call->server()->Supports(model::kNamespacesVersion))
-    call->caller().header.consistency = io::Consistency::kLinearizable;
+  // A server that merely lags must not report an unfinished upgrade. Once it knows roots, its
+  // answer never changes, so it may give that answer while it is cut off.
+  call->caller().header.consistency = call->server()->Supports(model::kNamespacesVersion)
+                                          ? io::Consistency::kLocal
+                                          : io::Consistency::kLinearizable;
   constexpr char kAfterAllPaths[] = {'/' + 1, '\0'};
   out->set_root(call->root() == nullptr ? "/" : call->root()->path());
   return call->Forward(call->QueryOf(model::ListNamespaces{.after = kAfterAllPaths}));

@@ -21,8 +21,13 @@ model::Error ObserveCall::Serve(const v1::ObserveRequest& request) {
   PANDO_RETURN_IF_INVALID(CheckPath(name_));
   SetTenant(name_);
   PANDO_RETURN_IF_INVALID(CountStream());
-  // The watch ignores ACLs, because it only triggers listings, and those are checked. It is opened
-  // first, so that no change between the two is missed.
+  OpenWatch();
+  return {};
+}
+
+// The watch ignores ACLs, because it only triggers listings, and those are checked. It is opened
+// before the next listing, so that no change between the two is missed.
+void ObserveCall::OpenWatch() {
   io::MultiplexedOpen open;
   open.stream = stream_ = model::StreamId(server_->NextId());
   open.outbox = std::static_pointer_cast<ObserveCall>(shared_from_this());
@@ -31,19 +36,30 @@ model::Error ObserveCall::Serve(const v1::ObserveRequest& request) {
   open.only_watch = {.watch = model::WatchId(1),
                      .targets = {{.path = name_, .kind = model::WatchTarget::Kind::kSubtree}}};
   server_->inbox()->Post(std::move(open));
-  return {};
+  changed_ = true;
 }
 
 // The empty task makes the loop call Advance.
 bool ObserveCall::Write(model::WatchOutput output) {
-  if (const auto* ended = std::get_if<model::WatchEnded>(&output)) End(*ended->error);
+  if (const auto* ended = std::get_if<model::WatchEnded>(&output)) {
+    // The caller needs none of the changes that the watch has missed, but only the present leader.
+    if (ended->error->reason == model::Reason::kCompacted) {
+      is_replacing_watch_ = true;
+    } else {
+      End(*ended->error);
+    }
+  }
   if (std::holds_alternative<model::WatchEvents>(output) && !changed_.exchange(true)) {
     RunOnLoop([] {});
   }
   return true;
 }
 
+// The core calls this after the stream's only watch has ended, too.
 void ObserveCall::End(model::Error error) {
+  if (is_replacing_watch_.exchange(false) && error.ok()) {
+    return RunOnLoop([this] { OpenWatch(); });
+  }
   RunOnLoop([this, error = std::move(error)] {
     EndWithStatus(error.ok() ? GoingAway() : ToStatus(error), error);
   });
@@ -57,14 +73,14 @@ void ObserveCall::Advance() {
   }
   if (writing() || listing_ || !changed_.exchange(false)) return;
   listing_.emplace(name_, recipe::Listing::Data::kOfHead);
-  EndIfError(PostPage());
+  PostPage();
 }
 
-// The tenant's quota does not apply, so that a burst of its other requests does not end the stream.
-model::Error ObserveCall::PostPage() {
-  io::RequestBatch batch = BatchOf(MakeQuery(caller_, base::kNever, listing_->NextPage()));
-  if (server_->inbox()->TryPost(std::move(batch))) return {};
-  return {.reason = model::Reason::kOverloaded};
+// No limit on requests applies, so that a burst of other requests does not end the stream. The
+// limit on streams bounds the number of these requests.
+void ObserveCall::PostPage() {
+  server_->inbox()->Post(BatchOf(MakeQuery(caller_, base::kNever, listing_->NextPage())));
+  StopRenewing();
 }
 
 model::Error ObserveCall::OnReply(io::Completion& completion) {
@@ -72,7 +88,11 @@ model::Error ObserveCall::OnReply(io::Completion& completion) {
   if (recipe::Listing::IsError(reply)) return reply.error;
   PANDO_RETURN_IF_INVALID(CountPage(reply));
   const model::Revision revision = reply.revision;
-  if (!listing_->Add(std::move(reply))) return PostPage();
+  if (!listing_->Add(std::move(reply))) {
+    PostPage();
+    return {};
+  }
+  PANDO_RETURN_IF_INVALID(listing_->CheckNoneHidden());
   const std::vector<recipe::Place> candidates = listing_->TakePlaces();
   listing_.reset();
   v1::ObserveResponse response;

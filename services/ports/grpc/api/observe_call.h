@@ -33,12 +33,15 @@ class ObserveCall : public Call, public io::MultiplexedStream {
   void Advance() override;
   model::Error OnReply(io::Completion& completion) override;
   void Release() override;
-  model::Error PostPage();
+  void OpenWatch();
+  void PostPage();
 
   std::string name_;
   model::StreamId stream_;                  // There is none until the watch is open.
   std::optional<recipe::Listing> listing_;  // Set while the candidates are listed.
   std::atomic<bool> changed_ = true;        // Whether there were changes since the listing began.
+  // The watch has ended with COMPACTED, and a new one is opened once its stream has ended.
+  std::atomic<bool> is_replacing_watch_ = false;
   // The digest of the last response that was sent, without its header.
   std::optional<std::string> last_sent_;
   std::optional<v1::ObserveResponse> due_;  // This response awaits its header.

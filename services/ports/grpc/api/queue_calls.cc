@@ -20,6 +20,7 @@ model::Error AskForPage(UnaryCall* call, const std::shared_ptr<recipe::Listing>&
     PANDO_RETURN_IF_INVALID(call->CountPage(done.reply));
     const model::Revision revision = done.reply.revision;
     if (!listing->Add(std::move(done.reply))) return AskForPage(call, listing, write);
+    PANDO_RETURN_IF_INVALID(listing->CheckNoneHidden());
     PANDO_RETURN_IF_INVALID(listing->CheckNoContender());
     write(listing->TakePlaces());
     call->Respond(revision);

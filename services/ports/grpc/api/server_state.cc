@@ -31,6 +31,7 @@ void ServerState::PumpStreams(bool stop) {
     Task(ServerState* owner, bool stops) : server(owner), stop(stops) {}
     void Pump() override {
       server->stopping_ |= stop;
+      if (stop) server->delayed_leaves_.PostAll();
       for (Writer* stream : server->streams_) stream->Pump();
     }
     ServerState* const server;

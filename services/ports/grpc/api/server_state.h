@@ -14,6 +14,7 @@
 #include "api/attachments.h"
 #include "api/call_context.h"
 #include "api/call_memory.h"
+#include "api/delayed_leaves.h"
 #include "api/event_cache.h"
 #include "api/event_loop.h"
 #include "api/fan_out.h"
@@ -68,6 +69,7 @@ class ServerState {
   JavaSubjects* java_subjects() { return &java_subjects_; }
   Tenants* tenants() { return &tenants_; }
   CallMemory* call_memory() { return &call_memory_; }
+  DelayedLeaves* delayed_leaves() { return &delayed_leaves_; }
 
   // These are the calls that stay open until one side ends them. Their OnDone must remove them.
   void AddStream(Writer* stream) { streams_.insert(stream); }
@@ -95,6 +97,7 @@ class ServerState {
   JavaSubjects java_subjects_;
   Tenants tenants_{options_.namespaces};
   CallMemory call_memory_{this};
+  DelayedLeaves delayed_leaves_{&loop_, inbox_};
   absl::flat_hash_set<Writer*> streams_;
   bool stopping_ = false;
 };

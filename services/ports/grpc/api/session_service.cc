@@ -1,9 +1,11 @@
 #include "api/session_service.h"
 
 #include <algorithm>
-#include <charconv>
+#include <optional>
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "absl/strings/str_cat.h"
 #include "acl/digest.h"
@@ -12,7 +14,9 @@
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/utf8.h"
+#include "base/wire.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
@@ -24,31 +28,56 @@ namespace {
 constexpr int64_t kTimeoutMsDefault = 10'000;
 
 // Identifies the list of sessions in page tokens. No result of codec::ListOf is equal to it.
-constexpr std::string_view kSessionsList = "sessions";
+constexpr std::string_view kSessionsList = "sessions of one revision";
+// So many rows fit a response of 4 MiB.
+constexpr size_t kSessionsPageMax = 50'000;
 
-model::Error ParsePage(const v1::SessionServiceListRequest& in, uint64_t* after) {
+// Where a list of sessions continues. A session that is opened after the first page is left out,
+// and `rest` shows whether one that was still to be listed has ended.
+struct PlaceInSessions {
+  uint64_t revision = 0;  // of the first page
+  uint64_t after = 0;     // the id of the last session listed
+  uint64_t rest = 0;      // the DigestOf the sessions that follow
+};
+
+model::Error ParsePage(const v1::SessionServiceListRequest& in,
+                       std::optional<PlaceInSessions>* out) {
   if (in.page_size() < 0) return InvalidArgument("page_size is negative");
+  if (in.page_token().empty()) return {};
   std::string place;
   const bool parsed = codec::ParsePageToken(in.page_token(), kSessionsList, &place);
-  *after = 0;
-  if (parsed && place.empty()) return {};
-  const char* end = place.data() + place.size();
-  const auto [stop, problem] = std::from_chars(place.data(), end, *after);
-  if (!parsed || problem != std::errc() || stop != end) {
-    return InvalidArgument("page_token is not from a list of sessions");
-  }
-  return {};
+  base::Reader reader(place);
+  *out = PlaceInSessions{reader.Fixed64(), reader.Fixed64(), reader.Fixed64()};
+  if (parsed && reader.done()) return {};
+  return InvalidArgument("page_token is not from a list of sessions");
 }
 
-void WritePage(const model::SessionsResult& all, uint64_t after, size_t page_size,
-               v1::SessionServiceListResponse* out) {
-  for (const model::SessionsResult::Session& session : all.sessions) {
-    if (session.session.value() <= after) continue;
-    if (static_cast<size_t>(out->sessions_size()) == page_size) {
-      const int64_t last = out->sessions(out->sessions_size() - 1).session_id();
-      out->set_next_page_token(codec::PageToken(kSessionsList, std::to_string(last)));
-      return;
+uint64_t DigestOf(std::span<const model::SessionsResult::Session> sessions) {
+  std::string ids;
+  base::Writer writer(&ids);
+  for (const model::SessionsResult::Session& one : sessions) writer.Fixed64(one.session.value());
+  return base::Hash64(ids);
+}
+
+model::Error WritePage(model::Reply reply, const std::optional<PlaceInSessions>& place,
+                       size_t page_size, v1::SessionServiceListResponse* out) {
+  std::vector<model::SessionsResult::Session>& left =
+      std::get<model::SessionsResult>(reply.result).sessions;
+  if (place) {
+    // The id of a session is the revision of its opening, unless it has come from ZooKeeper.
+    std::erase_if(left, [&](const model::SessionsResult::Session& one) {
+      const uint64_t id = one.session.value();
+      return id <= place->after || (id > place->revision && id <= reply.revision.value());
+    });
+    if (DigestOf(left) != place->rest) {
+      return {.reason = model::Reason::kCompacted,
+              .detail =
+                  "a session has ended since the list began: list them again from the first "
+                  "page"};
     }
+  }
+  const std::span page = std::span(left).first(std::min(page_size, left.size()));
+  for (const model::SessionsResult::Session& session : page) {
     v1::Session* row = out->add_sessions();
     row->set_session_id(static_cast<int64_t>(session.session.value()));
     row->set_timeout_ms(session.timeout_ms);
@@ -56,6 +85,14 @@ void WritePage(const model::SessionsResult& all, uint64_t after, size_t page_siz
     row->set_kept_replies_count(session.kept_replies);
     row->set_attach_revision(static_cast<int64_t>(session.attachment.value()));
   }
+  if (page.size() == left.size()) return {};
+  std::string next;
+  base::Writer writer(&next);
+  writer.Fixed64(place ? place->revision : reply.revision.value());
+  writer.Fixed64(page.back().session.value());
+  writer.Fixed64(DigestOf(std::span(left).subspan(page.size())));
+  out->set_next_page_token(codec::PageToken(kSessionsList, next));
+  return {};
 }
 
 // The token is generated here and sent to the client only. The replicated log contains its hash.
@@ -90,13 +127,20 @@ model::Error CloseSession(UnaryCall* call, const v1::CloseRequest&, v1::CloseRes
 
 model::Error ListSessionPage(UnaryCall* call, const v1::SessionServiceListRequest& in,
                              v1::SessionServiceListResponse* out) {
-  uint64_t after = 0;
-  PANDO_RETURN_IF_INVALID(ParsePage(in, &after));
+  std::optional<PlaceInSessions> place;
+  PANDO_RETURN_IF_INVALID(ParsePage(in, &place));
   const size_t page_size = in.page_size() == 0
-                               ? model::kListPageDefault
-                               : std::min(static_cast<size_t>(in.page_size()), model::kListPageMax);
-  return call->Forward(call->QueryOf(model::ListSessions{}), [=](const model::Reply& reply) {
-    WritePage(ResultOf<model::SessionsResult>(reply), after, page_size, out);
+                               ? kSessionsPageMax
+                               : std::min(static_cast<size_t>(in.page_size()), kSessionsPageMax);
+  io::Request request = call->QueryOf(model::ListSessions{});
+  if (place)
+    request.min_revision = std::max(request.min_revision, model::Revision(place->revision));
+  return call->Ask(std::move(request), [=](io::Completion& done) -> model::Error {
+    PANDO_RETURN_IF_INVALID(done.reply.error);
+    const model::Revision revision = done.reply.revision;
+    PANDO_RETURN_IF_INVALID(WritePage(std::move(done.reply), place, page_size, out));
+    call->Respond(revision);
+    return {};
   });
 }
 

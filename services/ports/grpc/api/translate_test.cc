@@ -540,7 +540,6 @@ TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
       "else_operations { get { } }");
   model::TransactionResult result;
   result.compared_true = true;
-  result.data_omitted = true;
   result.results.resize(6);
   result.results[0].path = "/p";
   result.results[2].touched = 3;
@@ -550,7 +549,7 @@ TEST(Translate, TransactionReturnsResultsOfExecutedBranch) {
   Decode(ReplyOf(result), ShapeOf(request), &response);
   EXPECT_EQ(Text(response),
             Expected<v1::TransactResponse>(
-                "compared_true: true data_omitted: true results { create { path: '/p' stat { } } } "
+                "compared_true: true results { create { path: '/p' stat { } } } "
                 "results { set { stat { } } } results { delete { removed_count: 3 } } "
                 "results { set_acl { stat { } changed_count: 4 } } results { check { } } "
                 "results { get { data: 'd' stat { } } }"));

@@ -6,6 +6,7 @@
 
 #include "api/errors.h"
 #include "api/field_writer.h"
+#include "api/from_proto.h"
 #include "api/to_proto.h"
 #include "codec/page_token.h"
 
@@ -35,9 +36,9 @@ class ResponseWriter {
         if (const auto* names = std::get_if<model::NamesResult>(&reply.result)) {
           out_.NestedNames(v1::ListResponse::kEntriesFieldNumber, v1::ListEntry::kNameFieldNumber,
                            names->names);
-          return EndOfPage(names->next_after, names->parent, shape);
+          return EndOfPage(names->next_after, names->parent, reply.revision, shape);
         }
-        return List(ResultOf<model::ListResult>(reply), shape);
+        return List(ResultOf<model::ListResult>(reply), reply.revision, shape);
       case v1::PipelineOperation::kGetAcl:
         return GetAcl(ResultOf<model::AclResult>(reply));
       case v1::PipelineOperation::kTransact:
@@ -110,7 +111,7 @@ class ResponseWriter {
     Stat(v1::GetAclResponse::kStatFieldNumber, result.stat);
   }
 
-  void List(const model::ListResult& page, const Shape& shape) {
+  void List(const model::ListResult& page, model::Revision revision, const Shape& shape) {
     for (const model::ListResult::Child& child : page.children) {
       out_.Nested(v1::ListResponse::kEntriesFieldNumber, [&] {
         out_.Bytes(v1::ListEntry::kNameFieldNumber, child.name);
@@ -118,12 +119,14 @@ class ResponseWriter {
         out_.Data(v1::ListEntry::kDataFieldNumber, child.data);
       });
     }
-    EndOfPage(page.next_after, page.parent, shape);
+    EndOfPage(page.next_after, page.parent, revision, shape);
   }
-  void EndOfPage(const std::string& next_after, const model::Stat& parent, const Shape& shape) {
+  void EndOfPage(const std::string& next_after, const model::Stat& parent, model::Revision revision,
+                 const Shape& shape) {
     if (!next_after.empty()) {
+      const model::List::FirstPage first{shape.first_page ? shape.first_page : revision, parent};
       out_.Bytes(v1::ListResponse::kNextPageTokenFieldNumber,
-                 codec::PageToken(shape.list, next_after));
+                 codec::PageToken(shape.list, codec::PlaceInChildren(first, next_after)));
     }
     Stat(v1::ListResponse::kStatFieldNumber, parent);
   }
@@ -137,7 +140,6 @@ class ResponseWriter {
         out_.Nested(operations[i], [&] { TransactResult(result.results[i], operations[i]); });
       });
     }
-    out_.Number(v1::TransactResponse::kDataOmittedFieldNumber, result.data_omitted);
   }
 
   void TransactResult(const model::OperationResult& node,
@@ -168,8 +170,12 @@ class ResponseWriter {
 }  // namespace
 
 Shape ShapeOf(const v1::ListRequest& request) {
-  return {.operation = v1::PipelineOperation::kList,
-          .list = codec::ListOf(request.path(), request.prefix())};
+  Shape shape{.operation = v1::PipelineOperation::kList,
+              .list = codec::ListOf(request.path(), request.prefix())};
+  if (model::List list; ReadPageToken(request, &list).ok() && list.first_page) {
+    shape.first_page = list.first_page->revision;
+  }
+  return shape;
 }
 
 Shape ShapeOf(const v1::TransactRequest& request) {

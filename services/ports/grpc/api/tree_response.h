@@ -26,6 +26,7 @@ struct Shape {
   // For a List, this is codec::ListOf its path and prefix. The token of the next page is made from
   // it.
   std::string list;
+  model::Revision first_page;  // For a later page of a List, this is the revision of the first.
   Operations then_operations;
   Operations else_operations;
 };

@@ -60,6 +60,9 @@ model::Error WhoAmI(UnaryCall* call, const v1::WhoAmIRequest&, v1::WhoAmIRespons
   const model::Identities& identities = call->caller().identities;
   for (const model::Identity& identity : identities) ToProto(identity, out->add_identities());
   out->set_administrator(call->server()->options().access.IsAdministrator(identities));
+  // The answer does not depend on the tree, and operators need it from a server that is cut off.
+  io::Consistency& consistency = call->caller().header.consistency;
+  if (consistency == io::Consistency::kWhileServing) consistency = io::Consistency::kLocal;
   return call->Forward(call->QueryOf(model::GetRevision{}));
 }
 

@@ -7,6 +7,12 @@
 #include "base/check.h"
 
 namespace pando::api {
+namespace {
+
+// The write that leaves a queue has the place's path this many times.
+constexpr size_t kPathsOfLeave = 4;
+
+}  // namespace
 
 // Compares in milliseconds, because `wait` may exceed the range of Duration.
 base::Instant DeadlineAfter(base::Instant now, std::chrono::milliseconds wait) {
@@ -31,12 +37,12 @@ model::Error WaitCall::Wait(const std::string& name, const recipe::Claim& claim,
   waiter_.emplace(NewWaiter(server_, caller_, name, claim, data));
   if (wait_timeout_ms == 0) waiter_->OnTimeout();
   const base::Instant now = server_->options().now();
-  due_ = deadline();
+  due_ = keeps_place_ ? base::kNever : deadline();
   if (wait_timeout_ms) {
     due_ = std::min(due_, DeadlineAfter(now, std::chrono::milliseconds(*wait_timeout_ms)));
   }
   if (due_ != base::kNever) SetAlarm(due_ - now, [this] { OnTimeout(); });
-  Execute(waiter_->Start());
+  Execute(keeps_place_ ? waiter_->StartOrResume() : waiter_->Start());
   return {};
 }
 
@@ -72,8 +78,11 @@ void WaitCall::OnTimeout() {
 
 void WaitCall::OnCancelled() {
   // If the client's own clock ended the call, that is a timeout, too.
-  if (waiter_->claim().id == 0 && server_->options().now() < due_) return;
-  LeaveQueue(/*is_revoked=*/!CheckRole().ok(), /*reply_is_pending=*/!watch_.Close() && !granted_);
+  const bool may_be_retried = server_->options().now() < due_;
+  if (may_be_retried && !waiter_->LeavesWithItsCaller()) return;
+  const bool is_revoked = !CheckRole().ok();
+  delays_leave_ = may_be_retried && !is_revoked && !server_->stopping();
+  LeaveQueue(is_revoked, /*reply_is_pending=*/!watch_.Close() && !granted_);
 }
 
 // A revoked caller cannot release its place, which would block the queue until its session ends.
@@ -87,6 +96,7 @@ void WaitCall::LeaveQueue(bool is_revoked, bool reply_is_pending) {
 void WaitCall::Execute(recipe::Waiter::Step step) {
   if (auto* watch = std::get_if<recipe::Waiter::Watch>(&step)) {
     watched_ = watch->targets.front().path;
+    StopRenewing();
     return watch_.Open(std::move(*watch));
   }
   if (const auto* done = std::get_if<recipe::Waiter::Done>(&step)) {
@@ -95,9 +105,17 @@ void WaitCall::Execute(recipe::Waiter::Step step) {
     granted_ = done->place;
     return;
   }
+  const bool writes = std::holds_alternative<recipe::Waiter::Write>(step);
   io::Request request = RequestOf(*server_, caller_, std::move(step));
-  // No client would repeat the request of a call that has ended.
-  if (ending()) return server_->inbox()->Post(BatchOf(std::move(request)));
+  // The only write of a cancelled waiter is the one that leaves the queue.
+  if (writes && delays_leave_) {
+    const size_t bytes = sizeof request + kPathsOfLeave * request_bytes_;
+    return server_->delayed_leaves()->Add(std::move(request), bytes);
+  }
+  // Only the first steps can be refused for overload. No client would repeat the request of a call
+  // that has ended, and a caller that has waited must not lose its turn to a burst of other
+  // requests.
+  if (ending() || !renews_session()) return server_->inbox()->Post(BatchOf(std::move(request)));
   EndIfError(TryPost(std::move(request)));
 }
 

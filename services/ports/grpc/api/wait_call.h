@@ -2,9 +2,10 @@
 // Lock and Campaign.
 //
 // Posts one request to the inbox at a time, and watches the queue in between. If the wait times
-// out, or the client cancels a claim with an id, the place is released: the waiter then outlives
-// the call. Without such an id, the place of a client that disconnects is kept, because it may be
-// waiting at another server. A caller whose role in the namespace is revoked loses its place.
+// out, the place is released: the waiter then outlives the call. The place of a client that
+// disconnects or cancels is kept, because the client may go on waiting at another server. If the
+// claim has an id and no keep_place, it is kept only for a while (delayed_leaves.h). A caller whose
+// role in the namespace is revoked loses its place.
 #ifndef PANDO_API_WAIT_CALL_H_
 #define PANDO_API_WAIT_CALL_H_
 
@@ -35,6 +36,7 @@ class WaitCall : public Call {
       response.set_fencing_token(static_cast<int64_t>(place.token.value()));
       return Encode(&response);
     };
+    keeps_place_ = request.keep_place();
     return Wait(
         request.name(), {.session = caller_.header.session, .id = request.claim_id(), .mode = mode},
         request.data(),
@@ -59,6 +61,8 @@ class WaitCall : public Call {
   std::function<Buffer(const recipe::Place&, const v1::ResponseHeader&)> encode_;
   std::optional<recipe::Place> granted_;  // There is one once the waiter holds the lock.
   base::Instant due_;                     // when the wait ends
+  bool keeps_place_ = false;              // as in LockRequest
+  bool delays_leave_ = false;             // The call was cancelled, and its client may retry it.
   std::optional<recipe::Waiter> waiter_;
   std::string watched_;  // a path in the queue
   WaiterWatch watch_{this, [this](const model::Error& error) { OnWatchFired(error); }};

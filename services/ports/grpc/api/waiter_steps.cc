@@ -80,6 +80,10 @@ io::Request RequestOf(const ServerState& server, const Caller& caller, recipe::W
   }
   if (auto* read = std::get_if<recipe::Waiter::Read>(&step)) {
     io::Request request{.body = model::Query{{acl::kSuper}, {}, std::move(read->query)}};
+    if (read->checks_session) {
+      std::get<model::Query>(request.body).session = caller.header.session;
+      request.token_hash = caller.token_hash;
+    }
     if (read->linearizable) request.consistency = io::Consistency::kLinearizable;
     return request;
   }
