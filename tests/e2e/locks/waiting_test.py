@@ -55,11 +55,13 @@ class Waiting(SharedServerTest):
         opened = self.nobody.ask("SessionService/Open", timeout_ms=3000)
         frozen = self.nobody.but(session=opened["session_id"], token=opened["token"])
         frozen.ask("ElectionService/Campaign", name="/frozen")
-        self.enterContext(frozen.start("ElectionService/Observe", name="/frozen"))
+        observer = self.enterContext(frozen.start("ElectionService/Observe", name="/frozen"))
         standby = self.nobody.with_session()
         harness.wait_until(
             lambda: standby.call("ElectionService/Campaign", name="/frozen",
                                  wait_timeout_ms=100).reason == "OK", "the standby's election")
+        # The session has expired although its client's connection is still open.
+        self.assertEqual(observer.finish().reason, "SESSION_EXPIRED")
 
     def test_an_open_call_does_not_renew_a_hold(self):
         call = self.enterContext(
