@@ -87,6 +87,36 @@ class HaProxy(_Proxy):
         self._run(["haproxy", "-db", "-f", config], preexec_fn)
 
 
+class DeadEnd(_Proxy):
+    """An HAProxy that passes no call on. `action` says what it does instead."""
+
+    NOT_FOUND = "  http-request return status 404"
+    SILENCE = "  timeout tarpit 10m\n  http-request tarpit"
+
+    def __init__(self, folder, action):
+        super().__init__()
+        config = folder / f"haproxy-{self.port}.cfg"
+        config.write_text(HAPROXY_CONFIG.format(
+            port=self.port, pipelines="", watches="", others="", rules=action))
+        self._run(["haproxy", "-db", "-f", config], None)
+
+
+class HaProxyWithDetours(_Proxy):
+    """Sends the first call of each of `methods`, and every second one after it, to `detour`. All
+    other calls go to `endpoint`."""
+
+    def __init__(self, folder, endpoint, methods, detour):
+        super().__init__()
+        config = folder / f"haproxy-{self.port}.cfg"
+        direct = _backend([endpoint])
+        rules = "\n".join(f"  use_backend {name} if {{ path_end /{name} }}" for name in methods)
+        config.write_text(
+            HAPROXY_CONFIG.format(port=self.port, pipelines=direct, watches=direct, others=direct,
+                                  rules=rules)
+            + "".join(f"backend {name}\n{_backend([detour, endpoint])}\n" for name in methods))
+        self._run(["haproxy", "-db", "-f", config], None)
+
+
 class Nginx(_Proxy):
     """Sends each call to the next of the endpoints that accepts a connection."""
 

@@ -75,7 +75,7 @@ absl::Status RunBackup(const Globals& globals, const BackupArguments& arguments)
   // Each run connects anew, because a restore gives the ensemble another id.
   const auto run = [&] {
     ConnectionOptions options = globals.ConnectWithoutRoot().options();
-    options.linearizable = true;
+    options.stale = false;
     Connection connection(options);
     const absl::StatusOr<BackupOutcome> outcome = RunBackupJob(job, &connection, &signals);
     if (outcome.ok()) PrintBackupOutcome(*outcome, globals.FormatOr(Format::kTable));

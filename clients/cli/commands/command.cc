@@ -21,15 +21,16 @@ const std::map<std::string, Format> kFormats = {
     {"table", Format::kTable}, {"json", Format::kJson}, {"raw", Format::kRaw}};
 
 constexpr char kMainFooter[] = R"(
-Exit status: 0 success; 1 refused by the server, or by the local disk; 2 invalid usage; 69 no server
-answered within --timeout; 75 the response was lost, and the write may have been applied.
+Exit status: 0 all that was asked is done; 1 refused by the server or by the local disk, or done only
+in part; 2 invalid usage; 69 no server answered within --timeout; 75 the response was lost, and the
+write was applied or may have been, so do not simply repeat it.
 
 Servers: commands use one of --endpoints at a time. They switch to the next one at once if a server
 refuses the connection, cannot serve, or belongs to another cluster. They also switch if a server
 does not respond within 1 s when connecting, within its share of --timeout for a call, or within
 15 s on a stream. Watches, imports and sessions continue where they were. A write to a node is sent
-again if its response was lost, and is applied only once. A server that does not serve is used only
-if no other does.)";
+again if its response was lost, and is applied only once. A read sees all earlier writes, so it
+fails while no server has a leader, unless you give --stale.)";
 
 std::string CheckClusterId(const std::string& text) {
   return ParseClusterId(text)
@@ -92,8 +93,12 @@ CommandLine::CommandLine() {
   app.add_option("--min-revision", globals.min_revision, "Read at this revision or a newer one")
       ->transform(AtLeast(0))
       ->type_name("REV");
-  app.add_flag("--linearizable", globals.linearizable,
-               "Reads see all writes committed before them, on any server");
+  CLI::Option* const linearizable =
+      app.add_flag("--linearizable", globals.linearizable,
+                   "Reads see all earlier writes. This is the default, except in `pando bench`");
+  app.add_flag("--stale", globals.stale,
+               "Read what one server has, even if it is cut off. The answer may be of any age")
+      ->excludes(linearizable);
   FromVariable(AddCredential(&app, "--auth", &globals.credentials,
                              "Credential digest:USER:PASSWORD. Visible in the process list: prefer "
                              "--auth-file. Can be repeated"),
@@ -147,7 +152,7 @@ ConnectionOptions Globals::ToConnectionOptions() const {
           .timeout = timeout.value_or(kTimeout),
           .cluster = cluster,
           .min_revision = min_revision,
-          .linearizable = linearizable,
+          .stale = stale,
           .credentials = credentials,
           .tls = tls,
           .announce_wait = ::isatty(STDERR_FILENO) != 0,

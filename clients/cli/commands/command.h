@@ -34,7 +34,8 @@ struct Globals {
   std::optional<std::chrono::milliseconds> timeout;  // nullopt: kTimeout
   uint64_t cluster = 0;                              // 0: the cluster that answers first
   int64_t min_revision = 0;                          // 0: any
-  bool linearizable = false;
+  bool stale = false;
+  bool linearizable = false;  // The user has named the default of all commands but `bench`.
   std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each
   TlsOptions tls;
   std::string name;              // of sessions; CommandLine::Execute gives it a default

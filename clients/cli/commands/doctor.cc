@@ -59,21 +59,21 @@ absl::Status RunDoctor(const Globals& globals, const Arguments& arguments) {
   const absl::StatusOr<std::set<std::string>> wanted = WantedChecks(arguments);
   if (!wanted.ok()) return wanted.status();
   // The ensemble is examined as a whole. A connection with a root would also need a leader.
-  Connection connection = globals.ConnectWithoutRoot();
-  const auto examine = [&] { return Examine(&connection, arguments.http, arguments.plain_http); };
+  Connection to_any = globals.ConnectWithoutRoot();
+  const auto examine = [&] { return Examine(&to_any, arguments.http, arguments.plain_http); };
   absl::StatusOr<Examination> examination = examine();
-  if (examination.ok() && wanted->contains("backups") &&
-      AwaitFirstBackup(&connection, *examination)) {
-    examination = examine();
+  if (examination.ok() && wanted->contains("backups")) {
+    Connection reader(OptionsForTree(&to_any, *examination));
+    if (AwaitFirstBackup(&reader, *examination)) examination = examine();
   }
   if (!examination.ok()) {
     Report waits;
-    for (const std::string& state : FindTakeoverWaits(connection))
-      waits.Add(JudgeTakeoverWait(state));
+    for (const std::string& state : FindTakeoverWaits(to_any)) waits.Add(JudgeTakeoverWait(state));
     if (waits.findings.empty()) return examination.status();
     Print(ReportText(waits, globals.FormatOr(Format::kTable)));
     return Verdict(waits);
   }
+  Connection connection(OptionsForTree(&to_any, *examination));
   if (wanted->contains("access")) ExamineTree(connection, &*examination);
   examination->folder_withdrawals = ReadWithdrawalsBeside(globals.profile);
   Report report = RunChecks(*examination, *wanted);

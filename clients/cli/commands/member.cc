@@ -59,10 +59,20 @@ void PrintMembers(const Members& members, const Globals& globals) {
   Print(format == Format::kJson ? Line(json) + "\n" : table.Render(format));
 }
 
+// An operator needs the members most when there is no leader. So this then prints those that the
+// server knows of, and says so.
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
-  const auto list = FetchMembers(connection);
-  if (list.ok()) PrintMembers(list->members(), globals);
-  return list.status();
+  const auto known = FetchKnownMembers(connection);
+  if (!known.ok()) return known.status();
+  absl::StatusOr<v1::ListMembersResponse> current = absl::UnavailableError("there is no leader");
+  if (globals.linearizable || !connection->IsServerStale()) current = FetchMembers(connection);
+  if (absl::IsUnavailable(current.status()) && !globals.linearizable) {
+    Note(absl::StrCat("warning: this may be out of date, because no leader has confirmed what ",
+                      "server ", known->header().server_id(), " knows; see `pando status`"));
+    current = known;
+  }
+  if (current.ok()) PrintMembers(current->members(), globals);
+  return current.status();
 }
 
 // How to start the server that was added. Empty if it has connected already.
@@ -151,15 +161,16 @@ absl::Status MemberPromote(const Globals& globals, int64_t id) {
   return absl::OkStatus();
 }
 
-absl::Status RemoveMember(Connection* connection, int64_t id) {
+// `response` stays empty if the response to the removal was lost.
+absl::Status RemoveMember(Connection* connection, int64_t id, v1::RemoveMemberResponse* response) {
   v1::RemoveMemberRequest request;
   request.set_id(id);
-  v1::RemoveMemberResponse response;
+  response->Clear();
   bool lost = false;  // an earlier response was lost
   return connection->Call(
       CallKind::kRepeatableWrite, [&](const Server& server, grpc::ClientContext* context) {
         connection->Prepare(request.mutable_header());
-        const grpc::Status status = server.cluster->RemoveMember(context, request, &response);
+        const grpc::Status status = server.cluster->RemoveMember(context, request, response);
         if (status.ok()) return status;
         const ServerError error = ErrorOf(status);
         // The earlier attempt has removed the member.
@@ -169,10 +180,23 @@ absl::Status RemoveMember(Connection* connection, int64_t id) {
       });
 }
 
+// Removes the members `ids`, and prints the others. The last response names them, whereas a read
+// might go to a server that was just removed.
+absl::Status RemoveMembers(Connection* connection, const Globals& globals,
+                           const std::vector<int64_t>& ids, bool announces) {
+  v1::RemoveMemberResponse response;
+  for (const int64_t id : ids) {
+    if (announces) Note(absl::StrCat("removing server ", id));
+    PANDO_RETURN_IF_ERROR(RemoveMember(connection, id, &response));
+  }
+  if (response.members().empty()) return ListMembers(connection, globals);
+  PrintMembers(response.members(), globals);
+  return absl::OkStatus();
+}
+
 absl::Status MemberRm(const Globals& globals, int64_t id) {
   Connection connection = globals.Connect();
-  PANDO_RETURN_IF_ERROR(RemoveMember(&connection, id));
-  return ListMembers(&connection, globals);
+  return RemoveMembers(&connection, globals, {id}, /*announces=*/false);
 }
 
 // A member that is silent for a second may only be busy. If the leader finds such a member healthy,
@@ -199,18 +223,14 @@ absl::Status MemberShrink(const Globals& globals, ServerRange staying) {
   if (!status.ok()) return status.status();
   const absl::StatusOr<std::vector<int64_t>> surplus = PlanShrink(*status, staying);
   if (!surplus.ok()) return surplus.status();
-  for (const int64_t id : *surplus) {
-    Note(absl::StrCat("removing server ", id));
-    PANDO_RETURN_IF_ERROR(RemoveMember(&connection, id));
-  }
-  return ListMembers(&connection, globals);
+  return RemoveMembers(&connection, globals, *surplus, /*announces=*/true);
 }
 
 absl::Status MemberCheckRestart(const Globals& globals, ServerRange restarted) {
   Connection connection = globals.Connect();
   const absl::StatusOr<EnsembleStatus> status = FetchStatusForDecision(&connection);
   if (!status.ok()) return status.status();
-  const auto listed = FetchMembers(&connection);
+  const auto listed = FetchKnownMembers(&connection);
   if (!listed.ok()) return listed.status();
   std::set<int64_t> awaiting_vote;
   for (const v1::Member& member : listed->members()) {

@@ -94,7 +94,7 @@ absl::Status MemberRole(const Globals& globals, const LifecycleArguments& argume
         Globals others = globals;
         if (!arguments.ensemble.empty()) others.endpoints = arguments.ensemble;
         others.cluster = cluster;
-        others.linearizable = true;
+        others.stale = false;
         return FetchMemberList(others);
       });
   if (role.ok()) PrintDecision(globals, "role", *role);

@@ -30,7 +30,7 @@ ConnectionOptions OtherEnsemble::OptionsFor(const Globals& globals,
   Globals other;
   other.endpoints = location.endpoints;
   other.timeout = globals.timeout;
-  other.linearizable = globals.linearizable;
+  other.stale = globals.stale;
   other.credentials = credentials;
   other.tls = tls;
   other.name = globals.name;

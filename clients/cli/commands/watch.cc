@@ -78,6 +78,11 @@ absl::Status Watch(const Globals& globals, const WatchOptions& options) {
         &connection, options.path, /*recursive=*/true, {.time_ms = options.from.time_ms});
     if (!before.ok()) return before.status();
     from = *before + 1;
+  } else if (from == 0 && !globals.stale) {
+    // A server that lags would report earlier writes as if they were new.
+    const auto synced = connection.Read(&v1::TreeService::Stub::Sync);
+    if (!synced.ok()) return synced.status();
+    from = synced->header().revision() + 1;
   }
   const Format format = globals.FormatOr(Format::kTable);
   const auto take = [&](const v1::WatchResponse& message) {

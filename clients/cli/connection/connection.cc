@@ -8,6 +8,7 @@
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "base/check.h"
 #include "base/quantity.h"
 #include "base/status.h"
@@ -31,11 +32,13 @@ constexpr milliseconds kConnectMax{1'000};
 // Time beyond the timeout, for each endpoint, to find out why it did not answer.
 constexpr milliseconds kDiagnosisMax{300};
 constexpr milliseconds kHealthCheckEvery{1'000};
+constexpr milliseconds kNoRoutePause{100};
+constexpr absl::string_view kNoLeaderSuffix = " (NO_LEADER)";
 
 // From worst to best.
 enum class Fitness {
   kUnreachable,
-  kOtherService,  // speaks gRPC, but not Pando's API, like the peer port
+  kOtherService,  // speaks gRPC, but not Pando's API, like a proxy without a route
   kNotServing,
   kServing,
 };
@@ -48,6 +51,11 @@ Fitness FitnessOf(const std::shared_ptr<grpc::Channel>& connected,
   const grpc::Status status = AskHealth(connected, &context, &serving);
   if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) return Fitness::kOtherService;
   return serving ? Fitness::kServing : Fitness::kNotServing;
+}
+
+// The peer port refuses the calls of clients with a message that names its flag.
+bool IsFromPeerPort(const grpc::Status& status) {
+  return status.error_message().contains("--listen-peer");
 }
 
 void BeginWith(const std::string& first, std::vector<std::string>* cycle) {
@@ -94,10 +102,12 @@ void Connection::Prepare(v1::RequestHeader* header) const {
   header->set_cluster_id(omits ? 0 : options_.cluster);
 }
 
-void Connection::PrepareRead(v1::RequestHeader* header) const {
+void Connection::PrepareRead(v1::RequestHeader* header) {
   Prepare(header);
   header->set_min_revision(options_.min_revision);
-  if (options_.linearizable) header->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
+  if (header->consistency() != v1::CONSISTENCY_UNSPECIFIED) return;
+  header->set_consistency(options_.stale ? v1::CONSISTENCY_LOCAL : v1::CONSISTENCY_LINEARIZABLE);
+  follows_stale_option_ = true;
 }
 
 void Connection::OnResponseHeader(const v1::ResponseHeader& header) {
@@ -120,24 +130,55 @@ void Connection::ResetTimeoutAndBackoff() {
 
 absl::Status Connection::Call(CallKind kind, const Body& body) {
   PANDO_RETURN_IF_ERROR(invalid_);
+  follows_stale_option_ = false;
+  absl::Status status = RepeatUntilDone(kind, body);
+  if (!follows_stale_option_ || !options_.warn_of_stale_reads) return status;
+  if (options_.stale) {
+    if (status.ok() || refusal_.code == grpc::StatusCode::NOT_FOUND) WarnIfReadIsStale();
+    return status;
+  }
+  // The reason stays at the end of the message, as in all others.
+  absl::string_view text = status.message();
+  if (!absl::ConsumeSuffix(&text, kNoLeaderSuffix)) return status;
+  return absl::Status(
+      status.code(),
+      absl::StrCat(text, "; --stale reads what the server has, which may be old", kNoLeaderSuffix));
+}
+
+absl::Status Connection::RepeatUntilDone(CallKind kind, const Body& body) {
   ResetTimeoutAndBackoff();
   refusal_ = last_error_ = {};
   RetryPolicy policy(kind, options_.timeout);
+  std::string no_route;  // Not empty if the last attempt has reached something that is no server.
+  bool was_unimplemented = false;
   for (;;) {
-    if (const absl::Status found = Connect(); !found.ok()) return policy.OnNoServer(found);
+    if (const absl::Status found = Connect(); !found.ok()) {
+      return policy.OnNoServer(no_route.empty() ? found : NoServerError(no_route));
+    }
     const Clock::time_point started = Clock::now();
     if (const auto end = policy.BeforeAttempt(deadline() - started)) return *end;
 
     grpc::Status status = CheckRoot();
     const bool was_sent = status.ok();
     if (was_sent) status = Send(kind, body);
-    if (status.ok() || status.error_code() == grpc::StatusCode::NOT_FOUND) WarnIfReadIsStale(kind);
     if (status.ok()) return absl::OkStatus();
+    const bool is_unanswered = status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
+    if (is_unanswered && !no_route.empty() && kind == CallKind::kRead && Clock::now() >= deadline())
+      return policy.OnNoServer(NoServerError(no_route));
+    no_route.clear();
 
     if (status.error_code() == grpc::StatusCode::UNIMPLEMENTED) {
+      if (IsFromPeerPort(status)) return policy.OnWrongPort(server_->endpoint);
+      // A proxy that has lost its route answers every call like this, and passes none on.
       if (FitnessOf(server_->channel, Clock::now() + kConnectMax) == Fitness::kOtherService) {
-        return policy.OnWrongPort(server_->endpoint);
+        no_route = absl::StrCat(server_->endpoint,
+                                " is another service, or a proxy without a route to the servers");
+        AbandonServer();
+        if (!Pause()) return policy.OnNoServer(NoServerError(no_route));
+        continue;
       }
+      // The route may have come back between the call and the health check.
+      if (!std::exchange(was_unimplemented, true)) continue;
       if (!was_sent) {
         const std::string address = endpoints_.current().Text();
         if (const auto end = policy.OnServerTooOld(server_->endpoint, address)) return *end;
@@ -231,13 +272,11 @@ void Connection::MoveTo(const std::string& endpoint) {
   endpoints_.MoveTo({});
 }
 
-void Connection::WarnIfReadIsStale(CallKind kind) {
-  if (kind != CallKind::kRead && kind != CallKind::kStream) return;
-  if (!options_.warn_of_stale_reads || !options_.prefer_serving || options_.linearizable) return;
+void Connection::WarnIfReadIsStale() {
   if (!IsServerStale()) return;
   Note(absl::StrCat("warning: this may be out of date, because the server at ", server_->endpoint,
                     " is cut off, behind or without a leader; see `pando status`"));
-  AcceptStaleReads();
+  options_.warn_of_stale_reads = false;
 }
 
 Connection::Clock::time_point Connection::AttemptDeadline() const {
@@ -257,8 +296,20 @@ absl::StatusOr<std::unique_ptr<client::Session>> Connection::OpenSession(millise
 }
 
 absl::Status Connection::CloseSession(client::Session* session) const {
-  const absl::Status closed =
-      session->Call(&v1::SessionService::Stub::PrepareAsyncClose, v1::CloseRequest()).status();
+  // The call is repeated for as long as the session can last, even if --timeout is shorter.
+  const milliseconds timeout =
+      std::clamp(options_.timeout, session->timeout(), client::kTimeoutMax);
+  const Clock::time_point until = Clock::now() + timeout;
+  absl::Status closed;
+  for (;; std::this_thread::sleep_for(kNoRoutePause)) {
+    closed = session
+                 ->Call(&v1::SessionService::Stub::PrepareAsyncClose, v1::CloseRequest(),
+                        {.timeout = timeout})
+                 .status();
+    // Every server has this rpc, so a proxy without a route has answered.
+    if (client::ReasonOf(closed) != client::Reason::kUnimplemented) break;
+    if (Clock::now() >= until) return NoServerError("a proxy has no route to the servers");
+  }
   const client::Reason reason = client::ReasonOf(closed);
   if (reason == client::Reason::kTimeout) return NoServerError();
   // The Pipeline may report the end of the session before the response comes.
@@ -304,6 +355,7 @@ absl::StatusOr<client::Options> Connection::ClientOptions() {
       Call(CallKind::kRead, [&](const Server& server, grpc::ClientContext* context) {
         v1::WhoAmIRequest request;
         Prepare(request.mutable_header());
+        request.mutable_header()->set_consistency(v1::CONSISTENCY_LOCAL);
         return server.tree->WhoAmI(context, request, &identities);
       }));
   OnResponseHeader(identities.header());

@@ -9,13 +9,16 @@
 //   unary call   the timeout, divided by the number of endpoints
 //   stream       15 s (pings)
 // A single endpoint gets the whole timeout. Of several servers, one that does not serve is used
-// only if no other does: what it reads may be old.
+// only if no other does.
+//
+// A read sees every write that was committed before it, on any server, or it fails. Only a
+// connection with `stale`, and ReadLocal, take one server's state as it is.
 //
 // The first write to the tree opens a WriteSession, which ends with the connection. A write without
 // one is not retried if its response was lost, because it may have been applied.
 //
 // The first response determines the cluster. Later calls are refused by servers of other clusters.
-// Reads see everything that earlier calls have seen, on any server.
+// Stale reads, too, see everything that earlier calls have seen, on any server.
 //
 // With a root, each server is first asked whether it knows roots: an older one would ignore it.
 //
@@ -41,6 +44,7 @@
 
 #include "absl/status/status.h"
 #include "absl/status/statusor.h"
+#include "base/check.h"
 #include "base/status.h"
 #include "cli/connection/retry_policy.h"
 #include "cli/connection/server_error.h"
@@ -78,14 +82,18 @@ struct ConnectionOptions {
   uint64_t cluster = 0;  // id of the ensemble; 0: the ensemble that answers first
   // For reads.
   int64_t min_revision = 0;
-  bool linearizable = false;
+  // True: a read gets the state of the server that answers, which is of any age if that server is
+  // cut off. False: reads are linearizable.
+  bool stale = false;
   std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each, sent with every call
   TlsOptions tls;
   bool prefer_serving = true;  // false: use the first server that answers
   bool announce_wait = false;  // say at once on stderr why the first connection takes time
   std::string root = {};       // the node that all paths are relative to; empty: the whole tree
   std::string name = {};       // of sessions
-  // With prefer_serving: say once on stderr that a server which does not serve has answered a read.
+  // True if a user of the command line has asked for the reads. With `stale`, that user is told
+  // once on stderr if a server that does not serve has answered. Without it, the error of such a
+  // server names --stale.
   bool warn_of_stale_reads = false;
   bool checks_root = true;  // False if the caller itself detects servers that ignore roots.
   // If this is false, a call fails as soon as no endpoint accepts a connection.
@@ -150,19 +158,46 @@ class Connection {
     return Call(CallKind::kRead, method, std::move(request));
   }
 
+  // Asks the server for its own state, whatever the options say. This works without a leader, and
+  // is meant for questions about that server, such as its status.
+  template <class Stub, class Request, class Response>
+  absl::StatusOr<Response> ReadLocal(Method<Stub, Request, Response> method, Request request = {}) {
+    request.mutable_header()->set_consistency(v1::CONSISTENCY_LOCAL);
+    return Read(method, std::move(request));
+  }
+
   // Sends a transaction that cannot change anything, and so needs no session.
   absl::Status Rehearse(v1::TransactRequest request);
 
-  // Makes a read for each page of a list, until `take` returns an error or the list ends.
+  // Reads all pages of a list, which are of one revision, and then calls `take` for each until it
+  // returns an error. If the servers cannot give a later page, it starts again, until the timeout.
+  // So `take` never sees a part of a list, and may be as slow as it likes.
   template <class Stub, class Request, class Response, class Take>
   absl::Status ForEachPage(Method<Stub, Request, Response> method, Request request,
                            const Take& take) {
+    const Clock::time_point restart_until = Clock::now() + options_.timeout;
+    std::vector<std::string> pages;  // They are serialized, which takes a fraction of the memory.
+    Response page;
     do {
-      Response page;
-      PANDO_RETURN_IF_ERROR(Call(CallKind::kRead, method, request, &page));
+      const absl::Status read = Call(CallKind::kRead, method, request, &page);
+      if (read.ok()) {
+        pages.push_back(page.SerializeAsString());
+        request.set_page_token(page.next_page_token());
+      } else if (pages.empty() || refusal_.reason != "COMPACTED") {
+        return read;
+      } else if (Clock::now() < restart_until) {
+        pages.clear();
+        request.clear_page_token();
+      } else {
+        return absl::FailedPreconditionError(
+            "the tree changes too fast to read this list at one revision: try again, or raise "
+            "--timeout (COMPACTED)");
+      }
+    } while (pages.empty() || !request.page_token().empty());
+    for (const std::string& bytes : pages) {
+      CHECK(page.ParseFromString(bytes));
       PANDO_RETURN_IF_ERROR(take(page));
-      request.set_page_token(page.next_page_token());
-    } while (!request.page_token().empty());
+    }
     return absl::OkStatus();
   }
 
@@ -185,7 +220,6 @@ class Connection {
   void LeaveStaleServer();
   // Makes `endpoint` the first of the endpoints, and the one that the next call tries.
   void MoveTo(const std::string& endpoint);
-  void AcceptStaleReads() { options_.warn_of_stale_reads = false; }
 
   // Opens a session unless there is one. If a limit on sessions refuses it, this still succeeds and
   // the writes are sent without a session, so that an operator can repair an application that has
@@ -210,8 +244,9 @@ class Connection {
   absl::Status Failure(const absl::Status& status) const;
 
   // A Body uses these to fill in the header of its request, and to process that of its response.
+  // PrepareRead keeps a consistency that the header has already.
   void Prepare(v1::RequestHeader* header) const;
-  void PrepareRead(v1::RequestHeader* header) const;
+  void PrepareRead(v1::RequestHeader* header);
   void OnResponseHeader(const v1::ResponseHeader& header);
   // Later reads see at least this revision.
   void Advance(int64_t revision) {
@@ -230,6 +265,8 @@ class Connection {
   const ConnectionOptions& options() const { return options_; }
 
  private:
+  // Makes the attempts of a Call.
+  absl::Status RepeatUntilDone(CallKind kind, const Body& body);
   // Sends the write of `body`, whose request has `header`.
   absl::Status CallInSession(CallKind kind, v1::RequestHeader* header, const Body& body);
   void AddSessionToken(grpc::ClientContext* context) const;
@@ -246,7 +283,7 @@ class Connection {
   void ResetTimeoutAndBackoff();
   // Returns a deadline that leaves time for the other servers if this one does not respond.
   Clock::time_point AttemptDeadline() const;
-  void WarnIfReadIsStale(CallKind kind);
+  void WarnIfReadIsStale();
   // Sets `server_` to a connected server. UNAVAILABLE: none was found within the timeout.
   absl::Status Connect();
   // Tries each endpoint once, and sets `server_` if one answers.
@@ -272,6 +309,8 @@ class Connection {
   std::unique_ptr<Server> server_;                  // null: not connected
   absl::Status invalid_;  // what is wrong with the root; every call fails with it
   bool was_connected_ = false;
+  // The current Call is a read whose consistency comes from `options_.stale`.
+  bool follows_stale_option_ = false;
   bool owns_session_ = false;  // This connection has opened `options_.session`.
   // A limit on sessions has refused this connection a session.
   bool is_denied_session_ = false;

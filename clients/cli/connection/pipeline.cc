@@ -22,7 +22,7 @@ void Pipeline::Send(v1::PipelineOperation operation, OnAnswer on_answer) {
     (*sender)->Advance(advanced_ = options.min_revision);
   unanswered_.push_back({operation.ByteSizeLong(), std::move(on_answer)});
   bytes_ += unanswered_.back().bytes;
-  (*sender)->Send(std::move(operation), reads_ && options.linearizable,
+  (*sender)->Send(std::move(operation), reads_ && !options.stale,
                   [answers = answers_](absl::StatusOr<Answer> answer) {
                     if (!answer.ok()) return answers->End(answer.status());
                     std::vector<Answer> one;

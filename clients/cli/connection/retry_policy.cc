@@ -29,6 +29,11 @@ std::optional<absl::Status> RetryPolicy::BeforeAttempt(std::chrono::nanoseconds 
 
 std::optional<absl::Status> RetryPolicy::OnFailure(const FailedAttempt& attempt) {
   const ServerError& error = last_error_ = attempt.error;
+  if (error.reason == "RESPONSE_LOST") {
+    return absl::AbortedError(
+        "the transaction was applied, so do not run it again; the connection broke, and the data "
+        "that it read was too large for the servers to keep (RESPONSE_LOST)");
+  }
   if (is_outcome_unknown_) {
     if (MayRetry(attempt)) return std::nullopt;
     return WithRefusedRetry(*best_error_, Describe(error));
@@ -81,8 +86,7 @@ absl::Status RetryPolicy::OnNoServer(const absl::Status& search_error) const {
 }
 
 absl::Status RetryPolicy::OnWrongPort(const std::string& endpoint) const {
-  const std::string text =
-      WrongPort(endpoint, "a server's peer port, or another gRPC service").text;
+  const std::string text = WrongPort(endpoint, "a server's peer port").text;
   if (is_outcome_unknown_) return WithRefusedRetry(*best_error_, text);
   return absl::FailedPreconditionError(text);
 }

@@ -8,7 +8,8 @@
 //
 // Invariants:
 // - Only a success ends the state "outcome unknown". Whatever else happens to later attempts, the
-//   call fails with ABORTED (exit status 75), and no call fails with ABORTED in any other state.
+//   call fails with ABORTED (exit status 75). The only other call that fails with ABORTED is a
+//   transaction that was applied, and whose response is lost for good (RESPONSE_LOST).
 // - A kWrite is never sent again once its outcome is unknown.
 // - A call that finds no server for a retry fails with what a server has answered before, if any
 //   has, because that tells the user more.
@@ -66,7 +67,7 @@ class RetryPolicy {
   absl::Status OnTimeout() const;
   // The search for a server has failed with `search_error`.
   absl::Status OnNoServer(const absl::Status& search_error) const;
-  // The attempt has reached a gRPC service at `endpoint` that is not Pando's API.
+  // The attempt has reached the peer port of a server, at `endpoint`.
   absl::Status OnWrongPort(const std::string& endpoint) const;
 
  private:

@@ -258,5 +258,15 @@ TEST(RetryPolicy, NoSequenceOfFailuresEndsAnUnknownOutcome) {
   ExpectOutcomeStaysUnknown(policy, /*depth=*/4);
 }
 
+TEST(RetryPolicy, ATransactionWhoseResponseIsGoneIsNotSentAgain) {
+  RetryPolicy policy(kRepeatableWrite, milliseconds(10'000));
+  ASSERT_FALSE(Fails(kBroken)(policy));
+  const std::optional<absl::Status> status =
+      Fails({StatusCode::DATA_LOSS, "RESPONSE_LOST", "gone", {{"maybe_applied", "true"}}})(policy);
+  ASSERT_TRUE(status);
+  EXPECT_EQ(ExitCodeOf(*status), kExitMaybeApplied);
+  EXPECT_THAT(std::string(status->message()), testing::HasSubstr("was applied"));
+}
+
 }  // namespace
 }  // namespace pando::cli::retry_policy_test

@@ -59,7 +59,7 @@ bool DevServers::Serves(int id) const { return CheckHealth(OptionsForServer(opti
 bool DevServers::ServesAsVoter(int id) const {
   if (!Runs(id) || !Serves(id)) return false;
   Connection connection(OptionsForServer(options_, id));
-  const auto listed = FetchMembers(&connection);
+  const auto listed = FetchKnownMembers(&connection);
   return listed.ok() && std::any_of(listed->members().begin(), listed->members().end(),
                                     [&](const v1::Member& member) {
                                       return member.id() == id &&

@@ -62,6 +62,7 @@ bool IsLocalElsewhere(const v1::MemberStatus& member, const v1::MemberStatus& ex
 // Returns the options for reads that take the server's state as it is.
 ConnectionOptions ForAnyState(ConnectionOptions options, milliseconds timeout) {
   options.timeout = timeout;
+  options.stale = true;
   options.min_revision = 0;
   options.warn_of_stale_reads = false;
   return options;
@@ -166,7 +167,7 @@ v1::StatusResponse BestView(Connection* connection, const v1::StatusResponse& fi
 }
 
 void AddMembers(Connection* connection, const v1::StatusResponse& first, Examination* examination) {
-  const absl::StatusOr<v1::ListMembersResponse> members = FetchMembers(connection);
+  const absl::StatusOr<v1::ListMembersResponse> members = FetchKnownMembers(connection);
   examination->machine_versions = members.status();
   const v1::ListMembersResponse listed = members.value_or(v1::ListMembersResponse());
   std::vector<MemberAnswer> answers = AskMembers(*connection, first, examination->survey);
@@ -260,7 +261,16 @@ ConnectionOptions OptionsForMember(const Connection& connection, const std::stri
   ConnectionOptions options =
       connection.OptionsForMember(address, std::min(connection.options().timeout, kMemberTimeMax));
   options.min_revision = 0;
-  options.linearizable = false;
+  options.stale = true;
+  options.warn_of_stale_reads = false;
+  return options;
+}
+
+ConnectionOptions OptionsForTree(Connection* connection, const Examination& examination) {
+  ConnectionOptions options = connection->options();
+  // Only an administrator is told whether there is a leader.
+  const bool lacks_leader = examination.administrator && examination.leader == 0;
+  options.stale = options.stale || lacks_leader || connection->IsServerStale();
   return options;
 }
 
@@ -270,7 +280,7 @@ void ExamineTree(const Connection& connection, Examination* examination) {
     examination->tree = absl::UnavailableError("the ensemble has no leader");
     return;
   }
-  Connection reader(ForAnyState(connection.options(), connection.options().timeout));
+  Connection reader(connection.options());
   examination->tree = ReadTreeAccess(&reader);
 }
 
@@ -297,7 +307,7 @@ absl::StatusOr<Examination> Examine(Connection* connection,
   if (!asked.ok()) {
     if (connection->refusal().reason != "PERMISSION_DENIED") return asked;
     // This call tells the connection the cluster id, which the refused Status did not.
-    PANDO_RETURN_IF_ERROR(FetchCaller(connection).status());
+    PANDO_RETURN_IF_ERROR(connection->ReadLocal(&v1::TreeService::Stub::WhoAmI).status());
   }
   examination.member_time = std::min(connection->options().timeout, kMemberTimeMax);
   if (asked.ok()) {

@@ -104,6 +104,10 @@ std::vector<std::string> FindTakeoverWaits(const Connection& connection);
 // Returns the options for a connection to one member.
 ConnectionOptions OptionsForMember(const Connection& connection, const std::string& address);
 
+// Returns the options for the reads of the checks. They see all earlier writes if the server of
+// `connection` can. Otherwise they take its state as it is, and warn that this may be old.
+ConnectionOptions OptionsForTree(Connection* connection, const Examination& examination);
+
 // Calls `ask` for all members in parallel, and returns the result of each by its id.
 template <class Result>
 auto AskEachMember(const Connection& connection, const Examination& examination,

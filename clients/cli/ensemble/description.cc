@@ -3,7 +3,7 @@
 namespace pando::cli {
 
 absl::StatusOr<v1::DescribeServerResponse> AskDescription(Connection* connection) {
-  auto description = connection->Read(&v1::ClusterService::Stub::DescribeServer);
+  auto description = connection->ReadLocal(&v1::ClusterService::Stub::DescribeServer);
   if (description.ok() || connection->refusal().code != grpc::StatusCode::UNIMPLEMENTED)
     return description;
   return absl::UnimplementedError("it is older than 0.5.0, so upgrade it first");

@@ -64,9 +64,10 @@ std::string StatusJson(const EnsembleStatus& status) {
 }  // namespace
 
 absl::Status AskStatus(Connection* connection, v1::StatusResponse* response) {
-  connection->AcceptStaleReads();  // no warning is needed: the status shows the server's health
-  return connection->Call(CallKind::kRead, &v1::ClusterService::Stub::Status, v1::StatusRequest(),
-                          response);
+  auto status = connection->ReadLocal(&v1::ClusterService::Stub::Status);
+  if (!status.ok()) return status.status();
+  *response = *std::move(status);
+  return absl::OkStatus();
 }
 
 absl::Status AskStatusAt(const ConnectionOptions& options, v1::StatusResponse* response) {
@@ -84,6 +85,10 @@ bool IsMoreRecent(const v1::StatusResponse& a, const v1::StatusResponse& b) {
 
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection) {
   return connection->Read(&v1::ClusterService::Stub::ListMembers);
+}
+
+absl::StatusOr<v1::ListMembersResponse> FetchKnownMembers(Connection* connection) {
+  return connection->ReadLocal(&v1::ClusterService::Stub::ListMembers);
 }
 
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask) {

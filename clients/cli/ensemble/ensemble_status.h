@@ -41,6 +41,8 @@ absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection,
                                                    const AskMemberAt& ask = AskStatusAt);
 
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection);
+// Returns the members that the server of `connection` knows of. This needs no leader.
+absl::StatusOr<v1::ListMembersResponse> FetchKnownMembers(Connection* connection);
 
 // Combines the responses. `first`: the response of the first server.
 EnsembleStatus CombineStatus(const v1::StatusResponse& first,

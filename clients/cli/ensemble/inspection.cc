@@ -33,21 +33,21 @@ std::optional<int64_t> ParseIdInBase(std::string_view text, int base) {
 template <class Request, class Response>
 absl::StatusOr<std::map<int64_t, Response>> AskEveryMember(
     Connection* connection, Connection::Method<InspectionStub, Request, Response> method,
-    const Request& request) {
-  Response first;
-  PANDO_RETURN_IF_ERROR(connection->Call(CallKind::kRead, method, request, &first));
-  std::map<int64_t, Response> answers = {{first.header().server_id(), first}};
+    const Request& request, std::set<int64_t>* silent) {
+  const absl::StatusOr<Response> first = connection->ReadLocal(method, request);
+  if (!first.ok()) return first.status();
+  std::map<int64_t, Response> answers = {{first->header().server_id(), *first}};
   const absl::StatusOr<v1::ListMembersResponse> members = FetchMembers(connection);
   if (!members.ok()) return members.status();
   for (const v1::Member& member : members->members()) {
     if (answers.contains(member.id())) continue;
     ConnectionOptions options = connection->OptionsForMember(
         member.addresses().client(), std::min(connection->options().timeout, kOtherMemberTimeout));
-    options.warn_of_stale_reads = false;
-    const auto answer = Connection(std::move(options)).Read(method, request);
+    const auto answer = Connection(std::move(options)).ReadLocal(method, request);
     if (answer.ok()) {
       answers[answer->header().server_id()] = *answer;
     } else {
+      if (silent != nullptr) silent->insert(member.id());
       Note(absl::StrCat("the watches on server ", member.id(),
                         " are left out: ", answer.status().message()));
     }
@@ -131,17 +131,18 @@ absl::StatusOr<v1::GetSessionResponse> FetchSession(Connection* connection, int6
 }
 
 absl::StatusOr<std::map<int64_t, v1::ListWatchesResponse>> FetchWatches(
-    Connection* connection, const v1::ListWatchesRequest& request) {
-  return AskEveryMember(connection, &InspectionStub::ListWatches, request);
+    Connection* connection, const v1::ListWatchesRequest& request, std::set<int64_t>* silent) {
+  return AskEveryMember(connection, &InspectionStub::ListWatches, request, silent);
 }
 
 absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> FetchActivityOfServers(
-    Connection* connection) {
-  return AskEveryMember(connection, &InspectionStub::GetActivity, v1::GetActivityRequest());
+    Connection* connection, std::set<int64_t>* silent) {
+  return AskEveryMember(connection, &InspectionStub::GetActivity, v1::GetActivityRequest(), silent);
 }
 
-absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(Connection* connection) {
-  const auto answers = FetchActivityOfServers(connection);
+absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(Connection* connection,
+                                                                     std::set<int64_t>* silent) {
+  const auto answers = FetchActivityOfServers(connection, silent);
   if (!answers.ok()) return answers.status();
   std::map<int64_t, v1::SessionActivity> sums;
   for (const auto& [server, answer] : *answers) {

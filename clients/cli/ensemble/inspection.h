@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -40,15 +41,18 @@ absl::StatusOr<std::map<int64_t, v1::SessionDetails>> FetchSessionDetails(Connec
 absl::StatusOr<v1::GetSessionResponse> FetchSession(Connection* connection, int64_t id);
 
 // The following functions ask every member, because a watch is known only to its own server. They
-// name on stderr the members that do not answer, and go on without them.
+// name on stderr the members that do not answer, and go on without them. They add the ids of those
+// members to `silent`, unless it is null.
 
 // These two return each server's answer, by its id.
 absl::StatusOr<std::map<int64_t, v1::ListWatchesResponse>> FetchWatches(
-    Connection* connection, const v1::ListWatchesRequest& request);
+    Connection* connection, const v1::ListWatchesRequest& request,
+    std::set<int64_t>* silent = nullptr);
 absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> FetchActivityOfServers(
-    Connection* connection);
+    Connection* connection, std::set<int64_t>* silent = nullptr);
 // Returns the sums over all servers, by session.
-absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(Connection* connection);
+absl::StatusOr<std::map<int64_t, v1::SessionActivity>> FetchActivity(
+    Connection* connection, std::set<int64_t>* silent = nullptr);
 
 // "node", "children" or "subtree".
 std::string WatchKindText(const v1::WatchTarget& target);

@@ -130,7 +130,7 @@ ConnectionOptions OptionsForAnyServer(const Connection& connection, const Survey
   options.cluster = 0;
   options.is_cluster_typed = false;
   options.min_revision = 0;
-  options.linearizable = false;
+  options.stale = true;
   options.root.clear();
   options.waits = false;
   options.warn_of_stale_reads = false;

@@ -137,6 +137,12 @@ absl::Status PandoSource::TakeResult(const Pipeline::Answer& got, const Question
   const v1::PipelineResult& result = got.result;
   if (result.has_error()) {
     const v1::Reason reason = result.error().reason();
+    if (reason == v1::REASON_COMPACTED && !got.operation.list().page_token().empty()) {
+      v1::PipelineOperation first = got.operation;
+      first.mutable_list()->clear_page_token();
+      Ask(std::move(first), question, {}, mirror);
+      return absl::OkStatus();
+    }
     if (reason != v1::REASON_NO_NODE && reason != v1::REASON_PERMISSION_DENIED) {
       return FinalStatus(ErrorOf(result.error()), /*is_write=*/false);
     }

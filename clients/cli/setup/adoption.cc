@@ -229,7 +229,7 @@ absl::Status BeginAdoption(const InitOptions& options, ConnectionOptions given,
                            const Consent& consent) {
   absl::StatusOr<EnsembleFolder> folder = BeginFolder(options, consent);
   if (!folder.ok()) return folder.status();
-  given.linearizable = true;
+  given.stale = false;
   const auto adopt = [&] { return AdoptInto(*std::move(folder), options, given, consent); };
   if (options.layout.IsOnKubernetes()) return adopt();
   return FillNewFolder(options.dir, [&] {

@@ -33,7 +33,6 @@ absl::Status IssueAndFinish(Site* site, const std::string& before, std::string a
 absl::Status ProbeMembers(Site* site, Issuer* signer, const std::string& trusted) {
   absl::StatusOr<ConnectionOptions> options = site->AdminOptions(signer, trusted);
   if (!options.ok()) return options.status();
-  options->linearizable = false;
   std::vector<std::string> addresses = options->endpoints;
   if (site->running != nullptr) {
     addresses.clear();

@@ -49,7 +49,6 @@ bool HasExpiredCertificate(const Site& site) {
 // UNAVAILABLE: no server answers at once, or it has no ensemble.
 absl::Status CheckEnsembleRuns(ConnectionOptions options) {
   options.waits = false;
-  options.linearizable = false;
   Connection connection(options);
   v1::StatusResponse status;
   absl::Status asked = AskStatus(&connection, &status);
@@ -249,7 +248,6 @@ absl::StatusOr<ConnectionOptions> Site::AdminOptions(Issuer* signer,
   if (!file.ok()) return file.status();
   return ConnectionOptions{.endpoints = DeliveryOf(folder).admin_endpoints,
                            .timeout = timeout,
-                           .linearizable = true,
                            .credentials = {folder.credential},
                            .tls = {.files = {.certificate = *file, .key = *file, .ca = *file}}};
 }

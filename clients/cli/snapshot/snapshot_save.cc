@@ -73,10 +73,9 @@ class Saver {
     outcome_ = output_.StartAgain();
     Incoming incoming("what the server sent");
     v1::SnapshotRequest request;
+    request.mutable_header()->set_consistency(
+        from_ == SaveFrom::kEnsemble ? v1::CONSISTENCY_LINEARIZABLE : v1::CONSISTENCY_LOCAL);
     connection_.PrepareRead(request.mutable_header());
-    if (from_ == SaveFrom::kEnsemble) {
-      request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
-    }
     std::unique_ptr<grpc::ClientReader<v1::SnapshotResponse>> rpc;
     v1::SnapshotResponse part;
     bool more = true;

@@ -1,6 +1,7 @@
 #include "cli/subtree/reads.h"
 
 #include "base/status.h"
+#include "cli/connection/namespace_list.h"
 #include "cli/output/acl_text.h"
 #include "model/limits.h"
 #include "pando/v1/history.grpc.pb.h"
@@ -27,17 +28,9 @@ absl::StatusOr<model::Acl> FetchAcl(Connection* connection, std::string_view pat
 
 absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
                                                            const std::string& path) {
-  std::vector<v1::Namespace> all;
-  v1::ListNamespacesRequest request;
-  request.set_path(path);
-  v1::ListNamespacesResponse page;
-  do {
-    PANDO_RETURN_IF_ERROR(connection->Call(
-        CallKind::kRead, &v1::NamespaceService::Stub::ListNamespaces, request, &page));
-    all.insert(all.end(), page.namespaces().begin(), page.namespaces().end());
-    if (!all.empty()) request.set_after(all.back().path());
-  } while (page.has_more() && !page.namespaces().empty());
-  if (!path.empty() && all.empty()) return absl::NotFoundError("there is no namespace " + path);
+  absl::StatusOr<std::vector<v1::Namespace>> all = ListNamespaces(connection, path);
+  if (!path.empty() && all.ok() && all->empty())
+    return absl::NotFoundError("there is no namespace " + path);
   return all;
 }
 

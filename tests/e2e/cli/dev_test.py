@@ -220,7 +220,7 @@ class Ensemble(harness.TestCase):
         endpoints = ",".join(server.endpoint for server in dev.servers.values())
         roaming, bound = (self.enterContext(contextlib.closing(Console(cut.environment(), *flags)))
                           for flags in (["--endpoints", endpoints], []))
-        self.assertIsNone(roaming.ok("GET", "/v1/nodes/n").headers["Pando-Stale"])
+        self.assertEqual(roaming.get("/v1/nodes/n"), b"old")
         self.assertEqual(cut.pando("get", "/n").stderr, "")
         dev.say("partition 1", "is cut off")
         harness.wait_until(lambda: cut.http("/readyz")[0] == 503, "not serving")
@@ -233,8 +233,9 @@ class Ensemble(harness.TestCase):
 
         harness.wait_until(lambda: lag() >= 5, "the lag")
         for words in (["get", "/n"], ["get", "/none"], ["lock", "/l", "--show"], ["session", "ls"]):
-            self.assertEqual(cut.pando(*words, check=False).stderr.count("out of date"), 1, words)
-        self.assertEqual(bound.ok("GET", "/v1/nodes/n").headers["Pando-Stale"], "true")
+            self.assertEqual(cut.pando("--stale", *words, check=False).stderr.count("out of date"),
+                             1, words)
+        self.assertEqual(bound.call("GET", "/v1/nodes/n").refusal, (503, "NO_LEADER"))
         harness.wait_until(lambda: roaming.get("/v1/nodes/n") == b"new", "another server")
 
     def wipe(self, dev, server_id):
