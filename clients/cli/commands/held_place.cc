@@ -13,8 +13,8 @@
 #include "base/status.h"
 #include "cli/process/child.h"
 #include "cli/process/exit_code.h"
+#include "cli/process/keeper.h"
 #include "cli/process/process_tree.h"
-#include "cli/process/signals.h"
 #include "pando/client/lock.h"
 
 namespace pando::cli {
@@ -27,10 +27,9 @@ constexpr milliseconds kHoldCheckInterval{20};
 
 // Waits for the head of the queue, until a signal comes.
 absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session,
-                                                        HoldOptions* options, Signals* signals) {
+                                                        HoldOptions* options, Keeper* keeper) {
   std::stop_source stop;
   options->wait.stop = stop.get_token();
-  options->wait.allow_unreadable = true;
   // Even if the client loses access to the lock, the lock must not be released while the program
   // runs. The end of the session releases it, after the program has stopped.
   options->wait.release_when_shut_out = false;
@@ -40,9 +39,9 @@ absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session
         return session->Campaign(options->name, options->wait);
       });
   while (taken.wait_for(kHoldCheckInterval) == std::future_status::timeout) {
-    if (signals->Stopped()) stop.request_stop();
+    if (keeper->IsToldToStop()) stop.request_stop();
   }
-  if (!signals->Stopped()) return taken.get();
+  if (!keeper->IsToldToStop()) return taken.get();
   return absl::CancelledError("interrupted while waiting; the program was not started");
 }
 
@@ -57,7 +56,8 @@ absl::StatusOr<ProcessTree> StartProgram(const std::vector<std::string>& program
        .arguments = {program.begin() + 1, program.end()},
        .environment = {absl::StrCat("PANDO_OWNERSHIP_PATH=", held.ownership_path()),
                        absl::StrCat("PANDO_FENCING_TOKEN=", held.fencing_token())},
-       .in_foreground = true});
+       .in_foreground = true,
+       .takes_over_group = true});
 }
 
 // Sends TERM, and KILL after `grace`.
@@ -86,17 +86,13 @@ std::string WhyStop(const client::Session& session, const client::Held& held) {
                       (session.timeout() * 2 / 3).count(), " ms");
 }
 
-}  // namespace
-
-absl::Status RunHolding(const Globals& globals, HoldOptions options) {
-  Signals signals;
+absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* keeper) {
   Connection connection = globals.Connect();
   const auto opened = connection.OpenSession(options.session_timeout);
   if (!opened.ok()) return opened.status();
   client::Session& session = **opened;
 
-  const absl::StatusOr<std::shared_ptr<client::Held>> held =
-      TakePlace(&session, &options, &signals);
+  const absl::StatusOr<std::shared_ptr<client::Held>> held = TakePlace(&session, &options, keeper);
   // If the session ended because no server confirmed it, Failure below reports an outage instead.
   if (client::ReasonOf(held.status()) == client::Reason::kSessionExpired &&
       client::MetadataOf(held.status(), "unconfirmed").empty()) {
@@ -113,23 +109,34 @@ absl::Status RunHolding(const Globals& globals, HoldOptions options) {
   if (!processes.ok()) return processes.status();
 
   std::optional<int> end;
-  for (bool told = false;; signals.Wait(kHoldCheckInterval)) {
+  for (bool told = false;; keeper->Wait(kHoldCheckInterval)) {
     end = processes->Reap();
-    // If the program exits by itself, the processes that it leaves, such as a daemon, keep running.
-    if (end && WIFEXITED(*end) && !signals.Stopped()) break;
     if (end && processes->HasEnded()) break;
+    // If the program exits by itself, the processes that it leaves, such as a daemon, keep running.
+    const bool seems_normal_end = end && WIFEXITED(*end) && !keeper->IsToldToStop();
+    if (seems_normal_end && keeper->HasFrontConfirmed()) break;
     if (const std::string why = WhyStop(session, **held); !why.empty()) {
       Stop(&*processes, session.timeout() / 4);
       return LossOf(absl::StrCat(", and the program was stopped: ", why));
     }
     // While the lock is held, only the program gets TERM, so that it can stop its children in its
     // own order. The remaining processes get TERM once the program has ended.
-    if (signals.Stopped() && !std::exchange(told, true)) processes->SendToProgram(SIGTERM);
-    if (end) processes->Terminate();
+    if (keeper->IsToldToStop() && !std::exchange(told, true)) processes->SendToProgram(SIGTERM);
+    if (end && !seems_normal_end) processes->Terminate();
   }
   // This also releases the lock.
-  PANDO_RETURN_IF_ERROR(connection.CloseSession(&session));
-  return StatusFromWaitStatus(*end);
+  const absl::Status released = connection.CloseSession(&session);
+  if (released.ok()) return StatusFromWaitStatus(*end);
+  return base::Annotate(released,
+                        absl::StrCat("the program has ended with ", EndText(*end),
+                                     ", but its lock may stay until its session expires"));
+}
+
+}  // namespace
+
+absl::Status RunHolding(const Globals& globals, HoldOptions options) {
+  return Keeper::Run(
+      [&](Keeper* keeper) { return HoldInKeeper(globals, std::move(options), keeper); });
 }
 
 }  // namespace pando::cli

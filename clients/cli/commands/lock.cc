@@ -65,6 +65,14 @@ Json PlaceJson(const Place& place) {
   return json;
 }
 
+absl::Status CheckShowsAll(const v1::DescribeResponse& queue) {
+  const int64_t shown = 1 + queue.other_holders_size() + queue.waiting_size();
+  const int64_t total = std::max<int64_t>(queue.holders_count(), 1) + queue.waiting_count();
+  if (shown >= total) return absl::OkStatus();
+  return absl::FailedPreconditionError(absl::StrCat("these are the first ", shown, " of ", total,
+                                                    " clients; `pando ls -l` lists all places"));
+}
+
 absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   Connection connection = globals.Connect();
   const absl::StatusOr<LockQueue> queue = FetchLockQueue(&connection, options.name);
@@ -85,7 +93,7 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
                 {"holders_count",
                  std::max(response.holders_count(), static_cast<int64_t>(holders.size()))}}) +
           "\n");
-    return absl::OkStatus();
+    return CheckShowsAll(response);
   }
   Table table({{""}, {"SESSION", true}, {"TOKEN", true}, {"SINCE"}, {"DATA"}});
   const auto add = [&table](std::string_view what, const v1::LockPlace& place) {
@@ -101,10 +109,7 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
   for (const v1::LockPlace& place : response.other_holders()) add("holds", place);
   for (const v1::LockPlace& place : response.waiting()) add("waits", place);
   Print(table.Render(globals.FormatOr(Format::kTable)));
-  const int64_t shown = 1 + response.other_holders_size() + response.waiting_size();
-  const int64_t total = std::max<int64_t>(response.holders_count(), 1) + response.waiting_count();
-  if (shown < total) Note(absl::StrCat("these are the first ", shown, " of ", total, " clients"));
-  return absl::OkStatus();
+  return CheckShowsAll(response);
 }
 
 template <class Response>
@@ -136,13 +141,18 @@ absl::Status ObserveLeader(const Globals& globals, const QueueOptions& options) 
   v1::ObserveRequest request;
   request.set_name(options.name);
   connection.PrepareRead(request.mutable_header());
-  const auto print = [format](const v1::ObserveResponse& response) {
-    PrintLeader(response, format);
-    FlushOutput();
-  };
   return connection.Follow([&](auto* streams, auto on_end) {
+    // Both callbacks run on one thread. The first to call `end` takes it.
+    const auto end = std::make_shared<decltype(on_end)>(std::move(on_end));
+    const auto finish = [end](absl::Status why) {
+      if (*end) std::exchange(*end, nullptr)(std::move(why));
+    };
+    const auto print = [format, finish](const v1::ObserveResponse& response) {
+      PrintLeader(response, format);
+      if (!FlushOutput()) finish(absl::InternalError("cannot write to the standard output"));
+    };
     streams->Advance(request.header().min_revision());
-    streams->Observe(request, print, std::move(on_end));
+    streams->Observe(request, print, finish);
   });
 }
 
@@ -165,7 +175,8 @@ CLI::App* AddQueue(CommandLine* line, const std::string& name, const std::string
       "token of a sole holder is higher than that of every earlier holder, so a protected\n"
       "resource can refuse lower tokens. This command exits with the program's exit status. If\n"
       "the connection is lost, the program is stopped before another client can take over. It\n"
-      "is also stopped if its node is deleted.");
+      "is also stopped if its node is deleted. If this command is killed, the program and then\n"
+      "its descendants get TERM, and the lock is held until all of them have ended.");
   return command;
 }
 

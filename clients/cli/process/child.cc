@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdio>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
@@ -71,11 +73,21 @@ absl::StatusOr<Child> Child::Start(Options options) {
   std::vector<std::string> variables = WithInheritedVariables(options.environment);
   const std::vector<char*> envp = Pointers(&variables);
 
+  // The child waits for the end of this pipe, which comes when the parent has left the group.
+  std::array<int, 2> gate{};
+  if (options.takes_over_group && ::pipe2(gate.data(), O_CLOEXEC) != 0)
+    return LocalError("cannot run", binary, errno);
+
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
   const int fork_error = errno;
   if (child == 0) {
     // Only async-signal-safe functions from here on, because other threads may have held locks.
+    if (options.takes_over_group) {
+      ::close(gate[1]);
+      char none = 0;
+      if (::read(gate[0], &none, 1) != 0) ::_exit(kCannotRun);
+    }
     if (!options.in_foreground) {
       ::setpgid(0, 0);
       ::dup2(::open("/dev/null", O_RDONLY), STDIN_FILENO);
@@ -96,9 +108,21 @@ absl::StatusOr<Child> Child::Start(Options options) {
     ::execve(binary.c_str(), argv.data(), envp.data());
     ::_exit(kCannotRun);
   }
+  if (options.takes_over_group) {
+    CHECK(::setsid() >= 0);
+    for (const int end : gate) ::close(end);
+  }
   if (log != STDERR_FILENO) ::close(log);
   if (child < 0) return LocalError("cannot run", binary, fork_error);
   return Child(child);
+}
+
+absl::StatusOr<std::optional<Child>> Child::Fork() {
+  // Otherwise both processes would print what is buffered.
+  std::fflush(nullptr);
+  const pid_t child = ::fork();
+  if (child < 0) return LocalError("cannot start", "a second process", errno);
+  return child == 0 ? std::optional<Child>() : Child(child);
 }
 
 std::optional<int> Child::End() {

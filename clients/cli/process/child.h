@@ -30,11 +30,16 @@ class Child {
     int output = -1;
     // True: it inherits all descriptors and ignored signals, and may outlive this process.
     bool independent = false;
+    // True: before the program runs, this process leaves the process group and the session in which
+    // the child stays. REQUIRES: `in_foreground`, and this process does not lead its group.
+    bool takes_over_group = false;
   };
   // Starts the program. It inherits only stdin, stdout and stderr, and gets TERM if this process
   // dies. INTERNAL: it cannot be started. REQUIRES: called by the main thread, because the kernel
   // sends TERM when the calling thread ends.
   static absl::StatusOr<Child> Start(Options options);
+  // Copies this process. Returns nullopt in the copy. REQUIRES: there is only one thread.
+  static absl::StatusOr<std::optional<Child>> Fork();
 
   // Returns the wait status (see waitpid) if the child has ended, else nullopt. Does not wait.
   std::optional<int> End();

@@ -59,15 +59,29 @@ bool HasChildProcesses() {
   return ::waitid(P_ALL, 0, &ended, WEXITED | WNOHANG | WNOWAIT) == 0;
 }
 
+// Makes this process the parent of its orphaned descendants, and returns its present children.
+std::set<pid_t> BeginAdopting() {
+  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
+  if (!HasChildProcesses()) return {};
+  const std::vector<pid_t> children = ProcessesByParent()[::getpid()];
+  return {children.begin(), children.end()};
+}
+
 }  // namespace
 
 absl::StatusOr<ProcessTree> ProcessTree::Start(Child::Options options) {
-  ::prctl(PR_SET_CHILD_SUBREAPER, 1);
-  std::vector<pid_t> inherited;
-  if (HasChildProcesses()) inherited = ProcessesByParent()[::getpid()];
+  std::set<pid_t> inherited = BeginAdopting();
   const absl::StatusOr<Child> program = Child::Start(std::move(options));
   if (!program.ok()) return program.status();
-  return ProcessTree(*program, {inherited.begin(), inherited.end()});
+  return ProcessTree(*program, std::move(inherited));
+}
+
+absl::StatusOr<std::optional<ProcessTree>> ProcessTree::Fork() {
+  std::set<pid_t> inherited = BeginAdopting();
+  const absl::StatusOr<std::optional<Child>> copy = Child::Fork();
+  if (!copy.ok()) return copy.status();
+  if (!copy->has_value()) return std::optional<ProcessTree>();
+  return std::optional(ProcessTree(**copy, std::move(inherited)));
 }
 
 std::optional<int> ProcessTree::Reap() {

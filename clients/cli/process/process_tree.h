@@ -24,6 +24,8 @@ class ProcessTree {
  public:
   // As Child::Start.
   static absl::StatusOr<ProcessTree> Start(Child::Options options);
+  // As Child::Fork. The copy of this process is the program.
+  static absl::StatusOr<std::optional<ProcessTree>> Fork();
 
   // Reaps the processes that have ended. Returns the program's wait status if it is one of them, or
   // was earlier. Does not wait.
