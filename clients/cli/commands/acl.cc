@@ -33,13 +33,15 @@ struct AclOptions {
   std::optional<int64_t> version;
   bool recursive = false;
   bool atomic = false;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
   bool dry_run = false;
 };
 
 // --- get --------------------------------------------------------------------------------------
 
-// Calls `take` for each node selected by the options, with its ACL.
-absl::Status ForEach(Connection* connection, const AclOptions& options,
+// Calls `take` for each node selected by the options, with its ACL. Sets `complete` to an error if
+// the caller may not read some of them.
+absl::Status ForEach(Connection* connection, const AclOptions& options, absl::Status* complete,
                      const std::function<void(const std::string& path, const model::Acl&)>& take) {
   if (!options.recursive) {
     const absl::StatusOr<model::Acl> acl = FetchAcl(connection, options.path);
@@ -56,9 +58,9 @@ absl::Status ForEach(Connection* connection, const AclOptions& options,
     take(node.path(), ToModel(node.acl()));
     return absl::OkStatus();
   }));
-  if (unread.count() > 0 && !options.dry_run) {
-    Note(absl::StrCat("warning: nodes that you may not read are left out: at least ",
-                      unread.count()));
+  if (unread.count() > 0) {
+    *complete = absl::FailedPreconditionError(
+        absl::StrCat("nodes that you may not read are left out: at least ", unread.count()));
   }
   return absl::OkStatus();
 }
@@ -77,7 +79,8 @@ absl::Status Get(const Globals& globals, const AclOptions& options) {
       }
     }
   };
-  PANDO_RETURN_IF_ERROR(ForEach(&connection, options, print));
+  absl::Status complete;
+  PANDO_RETURN_IF_ERROR(ForEach(&connection, options, &complete, print));
   const absl::StatusOr<subtree::Origin> origin = subtree::ReadOrigin(&connection, options.path);
   if (!origin.ok()) return origin.status();
   for (const subtree::SourceNamespace& one : origin->namespaces) {
@@ -86,7 +89,7 @@ absl::Status Get(const Globals& globals, const AclOptions& options) {
     Note(absl::StrCat("only members of the namespace ", one.space.path,
                       " reach its nodes, whatever their ACLs say"));
   }
-  return absl::OkStatus();
+  return complete;
 }
 
 // --- set --------------------------------------------------------------------------------------
@@ -113,9 +116,9 @@ absl::Status Set(const Globals& globals, const AclOptions& options) {
     return absl::OkStatus();
   }
   CopyPlan plan;
-  PANDO_RETURN_IF_ERROR(PlanRecursiveChange(&connection, std::move(change),
-                                            {.show_progress = true, .atomic_only = options.atomic},
-                                            &plan));
+  PANDO_RETURN_IF_ERROR(PlanRecursiveChange(
+      &connection, std::move(change),
+      {.on_loss = options.on_loss, .show_progress = true, .atomic_only = options.atomic}, &plan));
   PANDO_RETURN_IF_ERROR(PrintPlan(&plan, format));
   return UndoableCommand(globals.typed, &connection).Apply(&plan, [&] {
     print(plan.recursive->result.set_acl());
@@ -151,15 +154,16 @@ absl::Status SetDry(const Globals& globals, const AclOptions& options) {
       table.Add({path, may ? AclText(acl) : "denied: no ADMIN", AclText(is)});
     }
   };
-  PANDO_RETURN_IF_ERROR(ForEach(&connection, options, take));
-  if (format == Format::kJson) return absl::OkStatus();
+  absl::Status complete;
+  PANDO_RETURN_IF_ERROR(ForEach(&connection, options, &complete, take));
   if (!table.empty()) Print(table.Render(format));
-  Note(absl::StrCat(
-      "dry run: the ACLs of ", changed, " nodes would change",
-      denied == 0 ? ""
-                  : absl::StrCat(", but you lack ADMIN on ", denied, " nodes, so nothing would"),
-      " (nodes that you may not read are not shown)"));
-  return absl::OkStatus();
+  const std::string summary = absl::StrCat("dry run: the ACLs of ", changed, " nodes would change");
+  if (denied > 0) {
+    return absl::FailedPreconditionError(
+        absl::StrCat(summary, ", but you lack ADMIN on ", denied, " nodes, so nothing would"));
+  }
+  if (format != Format::kJson) Note(summary);
+  return complete;
 }
 
 // --- whoami and digest ------------------------------------------------------------------------
@@ -233,6 +237,7 @@ void AddAcl(CommandLine* line) {
   set->add_flag("-R,--recursive", set_options->recursive,
                 "Include all descendants: in one transaction, or in batches if they are too many");
   set->add_flag("--atomic", set_options->atomic, "With -R: fail instead of working in batches");
+  AddNoUndo(set, &set_options->on_loss);
   set->add_flag("-n,--dry-run", set_options->dry_run,
                 "Show which ACLs would change, without changing them");
   set->add_option("--version", set_options->version, "Fail unless the ACL has this version")

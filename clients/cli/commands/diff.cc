@@ -76,7 +76,13 @@ absl::StatusOr<uint64_t> CountDifferences(const Globals& globals, const DiffArgu
   if (!count.ok()) return count;
   if (!FlushOutput()) return absl::InternalError("cannot write to the standard output");
   if (!arguments.diff.no_acls && tree_a.hidden_hashes + tree_b.hidden_hashes > 0) {
-    Note("warning: password hashes were not compared where you lack ADMIN permission");
+    const std::string gap = "password hashes were not compared where you lack ADMIN permission";
+    // A difference that was found is certain, whereas "no difference" would be a guess.
+    if (*count == 0) {
+      return absl::FailedPreconditionError(
+          absl::StrCat("the comparison is incomplete: ", gap, "; --no-acls compares the rest"));
+    }
+    Note("warning: " + gap);
   }
   const bool of_a = tree_a.unreadable > 0;
   if (!of_a && tree_b.unreadable == 0) return count;

@@ -4,6 +4,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/moment.h"
 #include "cli/subtree/walk_entry.h"
+#include "model/limits.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -64,10 +65,11 @@ absl::Status ListChildren(Connection* connection, const LsOptions& options, bool
   v1::ListRequest request;
   request.set_path(options.path);
   request.set_with_stat(with_stat);
+  request.set_page_size(model::kListPageMax);
   std::optional<Listing> listing;
   PANDO_RETURN_IF_ERROR(connection->ForEachPage(
       &v1::TreeService::Stub::List, request, [&](const v1::ListResponse& response) {
-        // After the first page, so that an error has no output.
+        // The listing begins only here, so that an error has no output.
         if (!listing) listing.emplace(format, options.long_form);
         for (const v1::ListEntry& entry : response.entries()) {
           listing->Add(entry.name(), model::JoinPath(options.path, entry.name()),
@@ -94,8 +96,8 @@ absl::Status ListSubtree(const Globals& globals, const LsOptions& options, Forma
     return absl::OkStatus();
   }));
   listing.Finish();
-  if (options.recursive) WarnIfIncomplete(tree);
-  return absl::OkStatus();
+  const bool lacks_stats = tree.lost > 0 && (options.long_form || format == Format::kJson);
+  return options.recursive || lacks_stats ? CheckListIsComplete(tree) : absl::OkStatus();
 }
 
 absl::Status Ls(const Globals& globals, const LsOptions& options) {

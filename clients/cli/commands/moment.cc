@@ -41,10 +41,9 @@ absl::Status ReadListedTree(const Globals& globals, const std::string& top,
   return subtree::ReadTreeAt(&connection, top, moment, options, tree);
 }
 
-void WarnIfIncomplete(const subtree::SortedTree& tree) {
-  if (tree.unreadable == 0) return;
-  FlushOutput();
-  Note("warning: the list is incomplete: " + subtree::UnreadableText(tree));
+absl::Status CheckListIsComplete(const subtree::SortedTree& tree) {
+  if (tree.unreadable == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError("the list is incomplete: " + subtree::UnreadableText(tree));
 }
 
 }  // namespace pando::cli

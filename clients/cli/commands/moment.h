@@ -22,8 +22,8 @@ void AddMoment(CommandLine* line, CLI::App* command, subtree::Moment* moment,
 absl::Status ReadListedTree(const Globals& globals, const std::string& top,
                             const subtree::Moment& moment, subtree::ReadOptions options,
                             subtree::SortedTree* tree);
-// Says on stderr, after the list, that it lacks nodes.
-void WarnIfIncomplete(const subtree::SortedTree& tree);
+// Fails if `tree` lacks nodes.
+absl::Status CheckListIsComplete(const subtree::SortedTree& tree);
 
 }  // namespace pando::cli
 

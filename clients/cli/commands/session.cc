@@ -38,7 +38,8 @@ absl::Status SessionLs(const Globals& globals) {
   if (!clients.ok()) return clients.status();
   absl::StatusOr<std::map<int64_t, v1::SessionActivity>> activity =
       std::map<int64_t, v1::SessionActivity>();
-  if (!clients->empty()) activity = FetchActivity(&connection);
+  std::set<int64_t> silent;
+  if (!clients->empty()) activity = FetchActivity(&connection, &silent);
   if (!activity.ok()) return activity.status();
 
   const Format format = globals.FormatOr(Format::kTable);
@@ -57,23 +58,25 @@ absl::Status SessionLs(const Globals& globals) {
   for (const v1::Session& session : *sessions) {
     const v1::SessionDetails& client = (*clients)[session.session_id()];
     const v1::SessionActivity& active = (*activity)[session.session_id()];
+    // Only a session's own server counts its watches and requests.
+    const bool is_counted = !silent.contains(client.server_id());
     if (format == Format::kJson) {
       json.push_back({{"session_id", session.session_id()},
                       {"timeout_ms", session.timeout_ms()},
                       {"ephemerals_count", session.ephemerals_count()},
                       {"kept_replies_count", session.kept_replies_count()},
                       {"attach_revision", session.attach_revision()},
-                      {"watches_count", active.watches()},
-                      {"requests_count", active.requests()}});
+                      {"watches_count", is_counted ? Json(active.watches()) : Json()},
+                      {"requests_count", is_counted ? Json(active.requests()) : Json()}});
       PutClient(&json.back(), client);
       continue;
     }
     // The client chose these texts: they must not add fields or lines to raw output either.
     table.Add({absl::StrCat(session.session_id()), absl::StrCat(session.timeout_ms()),
                absl::StrCat(session.ephemerals_count()), absl::StrCat(session.kept_replies_count()),
-               absl::StrCat(session.attach_revision()), absl::StrCat(active.watches()),
-               ServerCell(client), OrDash(ProtocolText(client.protocol())),
-               OrDash(client.address()),
+               absl::StrCat(session.attach_revision()),
+               is_counted ? absl::StrCat(active.watches()) : "-", ServerCell(client),
+               OrDash(ProtocolText(client.protocol())), OrDash(client.address()),
                OrDash(base::Printable(absl::StrJoin(IdentityTexts(client.identities()), " "))),
                OrDash(base::Printable(client.name()))});
   }
@@ -94,13 +97,14 @@ std::string StateOfPlace(Connection* connection, const std::string& place) {
   return std::any_of(queue.waiting().begin(), queue.waiting().end(), is_it) ? "waiting" : "queued";
 }
 
-absl::StatusOr<Json> FetchSessionJson(const Globals& globals, int64_t id) {
+absl::StatusOr<Json> FetchSessionJson(const Globals& globals, int64_t id,
+                                      std::set<int64_t>* silent) {
   Connection connection = globals.ConnectWithoutRoot();
   const absl::StatusOr<v1::GetSessionResponse> found = FetchSession(&connection, id);
   if (!found.ok()) return found.status();
   v1::ListWatchesRequest of_session;
   of_session.set_session_id(id);
-  const auto watches = FetchWatches(&connection, of_session);
+  const auto watches = FetchWatches(&connection, of_session, silent);
   if (!watches.ok()) return watches.status();
 
   Json json = {{"session_id", id}, {"timeout_ms", found->session().timeout_ms()}};
@@ -162,11 +166,16 @@ Table SessionTable(const Json& session) {
 }
 
 absl::Status SessionShow(const Globals& globals, int64_t id) {
-  const absl::StatusOr<Json> session = FetchSessionJson(globals, id);
+  std::set<int64_t> silent;
+  const absl::StatusOr<Json> session = FetchSessionJson(globals, id, &silent);
   if (!session.ok()) return session.status();
   const Format format = globals.FormatOr(Format::kTable);
   Print(format == Format::kJson ? Line(*session) + "\n" : SessionTable(*session).Render(format));
-  return absl::OkStatus();
+  const auto has_all = [&](const std::string& list) {
+    return (*session)[list].size() >= (*session)[list + "_count"].get<size_t>();
+  };
+  if (silent.empty() && has_all("watches") && has_all("ephemerals")) return absl::OkStatus();
+  return absl::FailedPreconditionError("not all of its watches or ephemeral nodes are shown");
 }
 
 absl::Status SessionKill(const Globals& globals, int64_t id) {

@@ -17,6 +17,7 @@ struct TransferOptions {
   std::string path;
   std::string folder;
   std::string report;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
 };
 
 void PrintSummary(std::string_view verb, const TransferSummary& summary,
@@ -48,9 +49,10 @@ absl::Status Import(const Globals& globals, const TransferOptions& options) {
   const Format format = globals.FormatOr(Format::kTable);
   Connection connection = globals.Connect();
   CopyPlan plan;
-  PANDO_RETURN_IF_ERROR(PlanCopy(&connection, std::move(source), options.path,
-                                 {.no_acls = true, .show_progress = true, .from_folder = true},
-                                 &plan));
+  PANDO_RETURN_IF_ERROR(PlanCopy(
+      &connection, std::move(source), options.path,
+      {.on_loss = options.on_loss, .no_acls = true, .show_progress = true, .from_folder = true},
+      &plan));
   PANDO_RETURN_IF_ERROR(PrintPlan(&plan, format));
   const absl::Status imported = UndoableCommand(globals.typed, &connection).Apply(&plan, [] {});
   for (const auto& [path, bytes] : plan.too_large) {
@@ -65,7 +67,9 @@ absl::Status Import(const Globals& globals, const TransferOptions& options) {
   const auto elapsed = std::chrono::steady_clock::now() - started;
   PrintSummary("imported", *summary, skipped,
                std::chrono::duration_cast<std::chrono::milliseconds>(elapsed), format);
-  return absl::OkStatus();
+  if (skipped.all().empty()) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(skipped.all().size(), " files or folders could not be imported"));
 }
 
 absl::Status Export(const Globals& globals, const TransferOptions& options) {
@@ -96,14 +100,18 @@ void AddImport(CommandLine* line) {
       AddCommand(line, &line->app, "import", "Copy a local folder into the tree", Import);
   command->add_option("DIR", options->folder, "The folder");
   AddPath(command, &options->path, "The node to create or update");
+  AddNoUndo(command, &options->on_loss);
   AddReport(command, &options->report);
   command->footer(
       "Folders become nodes with null data, and files become nodes with data. Existing nodes are"
       "\noverwritten, and other nodes are left alone: run an interrupted import again. Symlinks,"
       "\nspecial files, files over the server's limit and names that are invalid in a path are"
-      "\nskipped. New nodes are open to everyone, because folders have no ACLs: to copy a tree with"
-      "\nits ACLs, use `pando export zookeeper`. To import a folder named zookeeper, write"
-      "\n./zookeeper.");
+      "\nskipped, and the exit status is then 1. The links of a mounted ConfigMap or Secret count "
+      "as"
+      "\nthe files that they stand for. New nodes are open to everyone, because folders have no "
+      "ACLs:"
+      "\nto copy a tree with its ACLs, use `pando export zookeeper`. To import a folder named"
+      "\nzookeeper, write ./zookeeper.");
   AddImportZooKeeper(line, command);
 }
 

@@ -35,8 +35,7 @@ absl::Status Tree(const Globals& globals, const TreeOptions& options) {
       for (const std::string& path : paths) Print(path + "\n");
       break;
   }
-  WarnIfIncomplete(tree);
-  return absl::OkStatus();
+  return CheckListIsComplete(tree);
 }
 
 }  // namespace

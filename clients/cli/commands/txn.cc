@@ -5,6 +5,8 @@
 #include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
+#include "cli/commands/take_back.h"
+#include "cli/copy/recursive_plan.h"
 #include "model/limits.h"
 
 namespace pando::cli {
@@ -66,11 +68,19 @@ absl::Status WithLine(const absl::Status& failure, const ServerError& refusal,
                         absl::StrCat(base::FileDisplayName(file), ": line ", lines[index]));
 }
 
-absl::Status Txn(const Globals& globals, const std::string& file) {
+struct TxnArguments {
+  std::string file;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
+};
+
+absl::Status Txn(const Globals& globals, const TxnArguments& arguments) {
+  const std::string& file = arguments.file;
   const absl::StatusOr<TransactionFile> parsed = ReadTransaction(file);
   if (!parsed.ok()) return parsed.status();
   const v1::TransactRequest request = ToRequest(*parsed);
   Connection connection = globals.Connect();
+  if (arguments.on_loss != subtree::OnLoss::kIgnore)
+    PANDO_RETURN_IF_ERROR(CheckCanBeUndone(&connection, request));
   v1::TransactResponse response;
   const absl::Status status =
       connection.Call(CallKind::kWrite, &v1::TreeService::Stub::Transact, request, &response);
@@ -81,6 +91,11 @@ absl::Status Txn(const Globals& globals, const std::string& file) {
   if (operations.size() != response.results_size()) {
     return absl::InternalError("the server did not answer each operation");
   }
+  const absl::Status outcome =
+      response.compared_true() || !operations.empty()
+          ? absl::OkStatus()
+          : absl::FailedPreconditionError(
+                "a compare is false, and there is no else branch, so nothing was done");
   const Format format = globals.FormatOr(Format::kTable);
   Json results = Json::array();
   Table table({{"OPERATION"}, {"PATH"}, {"RESULT"}});
@@ -94,23 +109,25 @@ absl::Status Txn(const Globals& globals, const std::string& file) {
                 {"revision", response.header().revision()},
                 {"results", std::move(results)}}) +
           "\n");
-    return absl::OkStatus();
+    return outcome;
   }
-  if (format == Format::kTable) {
+  if (format == Format::kTable && outcome.ok()) {
     Print(absl::StrCat("ran ", response.compared_true() ? "then" : "else", "\n"));
   }
   if (!table.empty()) Print(table.Render(format));
-  return absl::OkStatus();
+  return outcome;
 }
 
 }  // namespace
 
 void AddTxn(CommandLine* line) {
-  const auto [command, file] = AddCommand(
+  const auto [command, arguments] = AddCommand(
       line, &line->app, "txn", "Run a transaction, which is applied completely or not at all", Txn);
-  line->inputs.AddFile(
-      command->add_option("FILE", *file, "File with the transaction; - reads the standard input")
-          ->required());
+  line->inputs.AddFile(command
+                           ->add_option("FILE", arguments->file,
+                                        "File with the transaction; - reads the standard input")
+                           ->required());
+  AddNoUndo(command, &arguments->on_loss);
   command->footer(kTransactionFormat);
 }
 

@@ -17,7 +17,8 @@ absl::Status ShowWatchers(const Globals& globals, const std::string& path) {
   request.set_path(path == "/" && !root.empty() ? root
                    : path.starts_with('/')      ? root + path
                                                 : path);
-  const auto answers = FetchWatches(&connection, request);
+  std::set<int64_t> left_out;  // These servers have not named all their watches.
+  const auto answers = FetchWatches(&connection, request, &left_out);
   if (!answers.ok()) return answers.status();
   auto clients = FetchSessionDetails(&connection);
   if (!clients.ok()) return clients.status();
@@ -53,13 +54,15 @@ absl::Status ShowWatchers(const Globals& globals, const std::string& path) {
                  watch.target().path()});
     }
     if (answer.total() > answer.watches_size()) {
+      left_out.insert(server);
       Note(absl::StrCat("server ", server, " has ", answer.total(), " such watches; ",
                         answer.watches_size(), " are shown"));
     }
   }
   const Format format = globals.FormatOr(Format::kTable);
   Print(format == Format::kJson ? Line(json) + "\n" : table.Render(format));
-  return absl::OkStatus();
+  return left_out.empty() ? absl::OkStatus()
+                          : absl::FailedPreconditionError("the list is incomplete");
 }
 
 }  // namespace

@@ -3,6 +3,9 @@
 // A folder becomes a node with null data, and a regular file becomes a node with the file's bytes.
 // Skipped and reported: symlinks, special files, unreadable files, names that are not
 // valid in a path, and files that are too large for a node.
+//
+// A ConfigMap or Secret that Kubernetes has mounted is read as programs see it: its links count as
+// their targets, and the folders and links with which Kubernetes replaces its files are left out.
 #ifndef PANDO_CLIENTS_CLI_TRANSFER_IMPORT_H_
 #define PANDO_CLIENTS_CLI_TRANSFER_IMPORT_H_
 

@@ -1,5 +1,7 @@
 #include <algorithm>
 #include <filesystem>
+#include <optional>
+#include <string_view>
 #include <system_error>
 #include <utility>
 
@@ -16,6 +18,8 @@ namespace pando::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::string_view kVolumeLink = "..data";
 
 std::string Join(const std::string& parent, const std::string& name) {
   return parent.empty() ? name : parent + "/" + name;
@@ -42,6 +46,22 @@ std::string ObjectionTo(const std::string& name, const ImportEntry& entry) {
   }
 }
 
+// Kubernetes mounts a ConfigMap or Secret like this, and updates it by replacing the link ..data:
+//
+//   ..2026_01_31_09_30_00.123/KEY    the present version of each file
+//   ..data -> ..2026_01_31_09_30_00.123
+//   KEY -> ..data/KEY
+//
+// Returns the folder of the present version, or nullopt if `folder` is no such volume. The link is
+// read only once, so that all files are of one version.
+std::optional<fs::path> PresentVersionOfVolume(const fs::path& folder) {
+  std::error_code error;
+  const std::string name = fs::read_symlink(folder / kVolumeLink, error);
+  if (!name.starts_with("..") || name == ".." || name.contains('/')) return std::nullopt;
+  if (!fs::is_directory(fs::symlink_status(folder / name, error))) return std::nullopt;
+  return folder / name;
+}
+
 // REQUIRES: `folder` is in `entries`. The recursion is limited by the maximum depth of paths.
 void ScanBelow(const ImportEntry& folder, std::vector<ImportEntry>* entries,
                SkippedPaths* skipped) {
@@ -51,15 +71,20 @@ void ScanBelow(const ImportEntry& folder, std::vector<ImportEntry>* entries,
                  absl::StrCat("cannot be read: ", error.message()));
   }
   std::sort(names.begin(), names.end());
+  const std::optional<fs::path> version = PresentVersionOfVolume(folder.file);
   for (const std::string& name : names) {
+    // Kubernetes allows no key that begins with two dots.
+    if (version && name.starts_with("..")) continue;
     ImportEntry entry{folder.file + "/" + name, Join(folder.relative, name),
                       model::JoinPath(folder.node, name), false};
+    std::error_code ignored;  // ObjectionTo reports errors
+    if (version && fs::read_symlink(entry.file, ignored) == fs::path(kVolumeLink) / name)
+      entry.file = *version / name;
     const std::string objection = ObjectionTo(name, entry);
     if (!objection.empty()) {
       skipped->Add(entry.relative, objection);
       continue;
     }
-    std::error_code ignored;  // ObjectionTo has reported errors
     entry.is_folder = fs::is_directory(fs::symlink_status(entry.file, ignored));
     entries->push_back(entry);
     if (entry.is_folder) ScanBelow(entry, entries, skipped);

@@ -82,6 +82,29 @@ TEST_F(ImportScan, SkipsSymlinksAndSpecialFiles) {
               ElementsAre("fifo: a special file", "to-folder: a symlink", "to-nothing: a symlink"));
 }
 
+TEST_F(ImportScan, ReadsAMountedConfigMapAsProgramsSeeIt) {
+  Folder("map/..2026_01_31/sub");
+  File("map/..2026_01_31/key");
+  File("map/..2026_01_31/sub/inner");
+  fs::create_directory_symlink("..2026_01_31", folder_ / "map/..data");
+  fs::create_symlink("..data/key", folder_ / "map/key");
+  fs::create_symlink("..data/sub", folder_ / "map/sub");
+  File("outside");
+  fs::create_symlink("../outside", folder_ / "map/other");
+  EXPECT_THAT(Scan("/n"), ElementsAre("/n /", "/n/map /", "/n/map/key", "/n/map/sub /",
+                                      "/n/map/sub/inner", "/n/outside"));
+  EXPECT_THAT(Skipped(), ElementsAre("map/other: a symlink"));
+}
+
+TEST_F(ImportScan, ALinkNamedLikeThatOfAConfigMapDoesNotLeadOutOfTheFolder) {
+  Folder("map");
+  File("key");
+  fs::create_directory_symlink("..", folder_ / "map/..data");
+  fs::create_symlink("..data/key", folder_ / "map/key");
+  EXPECT_THAT(Scan("/n"), ElementsAre("/n /", "/n/key", "/n/map /"));
+  EXPECT_THAT(Skipped(), ElementsAre("map/..data: a symlink", "map/key: a symlink"));
+}
+
 TEST_F(ImportScan, SkipsNamesThatAreInvalidInPaths) {
   Folder("control\x01");
   File("control\x01/below");

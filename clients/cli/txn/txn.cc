@@ -63,6 +63,7 @@ const char kTransactionFormat[] =
       get PATH
   # a comment, on a line of its own
 The compares come first. Every line of the else branch begins with "else".
+Exits with status 1 if a compare is false and there is no else branch.
 )";
 
 v1::TransactRequest ToRequest(const TransactionFile& file) {

@@ -35,6 +35,12 @@ class AclTest(harness.TestCase):
         self.assertEqual(done.returncode, 0, done.stderr)
         return done.stdout
 
+    def incomplete(self, who, *words):
+        done = self.run_as(who, *words)
+        self.assertEqual(done.returncode, REFUSED, done.stderr)
+        self.assertIn("you may not read", done.stderr)
+        return done.stdout
+
     def denied(self, who, *words):
         done = self.run_as(who, *words)
         self.assertEqual(done.returncode, REFUSED, done.stdout + done.stderr)
@@ -57,7 +63,7 @@ class AclTest(harness.TestCase):
         self.denied(None, "get", "/ann/secret")
         # Names are part of the parent. A walk omits unreadable nodes.
         self.assertEqual(self.expect("bob:b", "ls", "-o", "raw", "/ann").split(), ["secret"])
-        self.assertNotIn("secret", self.expect("bob:b", "tree", "/ann"))
+        self.assertNotIn("secret", self.incomplete("bob:b", "tree", "/ann"))
         self.assertIn("secret", self.expect("ann:a", "tree", "/ann"))
         self.assertEqual(self.expect("ann:a", "get", "/ann/secret"), "deep")
         self.expect("root:top", "set", "/ann/secret", "by root")
@@ -70,7 +76,7 @@ class AclTest(harness.TestCase):
             (files / f"n{i:04}").write_text("x")
         self.expect("ann:a", "import", files, "/many")
         self.expect("ann:a", "acl", "set", "/many/n0700", "auth::cdrwa")
-        shown = self.expect("bob:b", "acl", "get", "-R", "/many").splitlines()
+        shown = self.incomplete("bob:b", "acl", "get", "-R", "/many").splitlines()
         self.assertEqual(len(shown), 1500)  # with /many, without n0700
         self.assertNotIn("/many/n0700", "\n".join(shown))
         self.assertEqual(shown[1], "/many/n0000\tworld:anyone:cdrwa")
@@ -100,7 +106,7 @@ class AclTest(harness.TestCase):
                 self.denied(stranger, "get", place)
                 self.denied(stranger, "set", place, "x")
                 self.denied(stranger, command, name, "--show")
-                self.assertNotIn(place, self.expect(stranger, "ls", "-R", "-o", "json", "/"))
+                self.assertNotIn(place, self.incomplete(stranger, "ls", "-R", "-o", "json", "/"))
             with self.assertRaises(zookeeper_client.Failed) as refused:
                 zookeeper.get(place)
             self.assertEqual(refused.exception.code, zookeeper_client.NO_AUTH)

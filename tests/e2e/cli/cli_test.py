@@ -381,7 +381,9 @@ class Transfers(CliTest):
         open(os.fsencode(self.source) + b"/not-utf8\xff", "w").close()
         open(os.fsencode(self.source) + b"/control\x01\n", "w").close()
         report = self.folder / "report"
-        done = json.loads(self.out("import", "-o", "json", "--report", report, self.source, "/top"))
+        imported = self.run_cli("import", "-o", "json", "--report", report, self.source, "/top")
+        self.assertEqual(imported.returncode, REFUSED)
+        done = json.loads(imported.stdout)
         lines = dict(line.split(b"\t") for line in report.read_bytes().splitlines())
         reasons = {b"large": "max-value-bytes", b"larger": "16.0 MiB", b"link": "symlink",
                    b"folder/links": "symlink", b"fifo": "special", b"socket": "special",
@@ -397,7 +399,8 @@ class Transfers(CliTest):
     def test_first_skipped_files_are_printed_without_a_report(self):
         for i in range(12):
             (self.source / f"link{i:02}").symlink_to("file")
-        done = self.pandod.pando("import", self.source, "/top")
+        done = self.run_cli("import", self.source, "/top")
+        self.assertEqual(done.returncode, REFUSED)
         self.assertEqual(done.stderr.count("pando: skipped link"), 10)
         self.assertIn("2 more", done.stderr)
         self.assertIn("skipped 12", done.stdout)
@@ -416,7 +419,8 @@ class Transfers(CliTest):
         self.out("create", "/top/secret", "z")
         for path in ("/top/closed", "/top/closed/hidden", "/top/secret"):
             self.out("acl", "set", path, "world:anyone:cdwa")
-        drawn = self.pandod.pando("tree", "/top")
+        drawn = self.run_cli("tree", "/top")
+        self.assertEqual(drawn.returncode, REFUSED)
         self.assertIn("you may not read 2 nodes", drawn.stderr)
         self.assertEqual(drawn.stdout,
                          "/top\n└── closed (not readable)\n    └── open\n\n3 nodes\n")

@@ -77,8 +77,10 @@ class RealInput(harness.TestCase):
         """Waits for the end of an import. Returns its summary."""
         self.addCleanup(process.kill)
         out, err = process.communicate(timeout=harness.DEADLINE_S)
-        self.assertEqual(process.returncode, 0, f"{err}\n{self.pandod.log()}")
-        return json.loads(out)
+        self.assertTrue(out, f"{err}\n{self.pandod.log()}")
+        summary = json.loads(out)
+        self.assertEqual(process.returncode, 1 if summary["skipped"] else 0, err)
+        return summary
 
     def nodes(self):
         """Returns {path: stat} of all nodes except the root."""
