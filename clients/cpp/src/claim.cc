@@ -217,7 +217,14 @@ void Claim::Watch() {
                    [this, is_current, watch = watch_](const absl::Status& status) {
                      if (!is_current()) return;
                      if (ReasonOf(status) == Reason::kPermissionDenied) return Fail(status);
-                     if (!status.ok() || watch->initial.empty()) return Poll();
+                     if (!status.ok()) return Poll();
+                     // The initial state also omits a place that the session may not read. The
+                     // watch reports the deletion of such a place all the same.
+                     if (watch->initial.empty()) {
+                       return Read([this, is_current] {
+                         if (is_current()) Confirmed();
+                       });
+                     }
                      if (watch->initial.front().stat().create_revision() != fencing_token_)
                        return Gone();
                      Confirmed();
@@ -227,17 +234,25 @@ void Claim::Watch() {
 void Claim::Poll() {
   if (core_->has_ended()) return Fail(core_->end());
   core_->Unwatch(std::exchange(watch_, nullptr));
-  const auto read = [self = shared_from_this()](const absl::StatusOr<v1::GetResponse>& node) {
-    if (self->stopped_) return;
+  Read([self = shared_from_this()] {
+    self->Confirmed();
+    self->core_->After(kPollInterval, [self] { self->Watch(); });
+  });
+}
+
+void Claim::Read(Loop::Task exists) {
+  auto read = [self = shared_from_this(), token = fencing_token_,
+               exists = std::move(exists)](const absl::StatusOr<v1::GetResponse>& node) mutable {
+    // The watch may have reported a deletion meanwhile.
+    if (self->stopped_ || self->ownership_path_.empty() || self->fencing_token_ != token) return;
     if (node.ok() ? node->stat().create_revision() != self->fencing_token_
                   : ReasonOf(node.status()) == Reason::kNoNode) {
       return self->Gone();
     }
     if (self->core_->has_ended()) return self->Fail(self->core_->end());
-    self->Confirmed();
-    self->core_->After(kPollInterval, [self] { self->Watch(); });
+    exists();
   };
-  SubmitStat(core_.get(), ownership_path_, read, {});
+  SubmitStat(core_.get(), ownership_path_, std::move(read), {});
 }
 
 void Claim::Confirmed() {

@@ -64,6 +64,8 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Watches the node, and reads it where a watch is not possible.
   void Watch();
   void Poll();
+  // Reads the node, and calls `exists` unless the place is gone or the claim has stopped.
+  void Read(Loop::Task exists);
   void Confirmed();
   // The node no longer exists.
   void Gone();

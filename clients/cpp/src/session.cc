@@ -137,9 +137,10 @@ void Session::AsyncWalk(v1::WalkRequest request, Callback<Subtree> done, CallOpt
     request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   }
   const auto subtree = std::make_shared<Subtree>();
-  const auto try_once = [subtree, request = std::move(request)](Link* link, Loop::Clock::time_point,
-                                                                Tried tried) {
-    return TryWalk(subtree, request, link, std::move(tried));
+  const auto try_once = [subtree, request = std::move(request),
+                         silence = std::make_shared<SilenceLimit>()](
+                            Link* link, Loop::Clock::time_point, Tried tried) {
+    return TryWalk(subtree, request, silence, link, std::move(tried));
   };
   const auto start = [subtree, try_once](Core* core, Callback<Subtree> deliver,
                                          const CallOptions& left) {

@@ -18,8 +18,12 @@ namespace {
 
 class WalkTry final : public std::enable_shared_from_this<WalkTry> {
  public:
-  WalkTry(std::shared_ptr<Subtree> subtree, Link* link, Tried tried)
-      : subtree_(std::move(subtree)), link_(link), tried_(std::move(tried)) {}
+  WalkTry(std::shared_ptr<Subtree> subtree, std::shared_ptr<SilenceLimit> silence, Link* link,
+          Tried tried)
+      : subtree_(std::move(subtree)),
+        silence_limit_(std::move(silence)),
+        link_(link),
+        tried_(std::move(tried)) {}
 
   void Begin(v1::WalkRequest request) {
     const v1::Consistency consistency = request.header().consistency();
@@ -34,17 +38,29 @@ class WalkTry final : public std::enable_shared_from_this<WalkTry> {
     link_->lease()->Sign(stream_->context());
     stream_->Start(v1::TreeService::Stub(link_->channel())
                        .PrepareAsyncWalk(stream_->context(), request, link_->loop()->queue()));
+    LimitSilence();
   }
 
   void Cancel() {
     cancelled_ = true;
+    silence_.Cancel();
     if (stream_) std::exchange(stream_, nullptr)->Cancel();
   }
 
  private:
   using WalkStream = Stream<grpc::ClientAsyncReader<v1::WalkResponse>, v1::WalkResponse>;
 
+  void LimitSilence() {
+    const std::chrono::milliseconds limit = silence_limit_->Of(RepeatedCall::kAttemptMax);
+    silence_ = link_->loop()->After(limit, [self = shared_from_this(), limit] {
+      self->silence_limit_->Double();
+      self->Cancel();
+      self->tried_(FellSilent(limit));
+    });
+  }
+
   void Take(v1::WalkResponse& part) {
+    LimitSilence();
     const v1::ResponseHeader header = part.header();
     link_->Hold(header, [self = shared_from_this(), part = std::move(part)]() mutable {
       if (self->cancelled_) return;
@@ -57,6 +73,7 @@ class WalkTry final : public std::enable_shared_from_this<WalkTry> {
 
   void End(absl::Status why) {
     stream_ = nullptr;
+    silence_.Cancel();
     if (!why.ok()) return tried_(std::move(why));
     // After the parts that are still held.
     link_->Hold(v1::ResponseHeader(), [self = shared_from_this()] {
@@ -65,9 +82,11 @@ class WalkTry final : public std::enable_shared_from_this<WalkTry> {
   }
 
   const std::shared_ptr<Subtree> subtree_;
+  const std::shared_ptr<SilenceLimit> silence_limit_;
   Link* const link_;
   const Tried tried_;
   std::shared_ptr<WalkStream> stream_;
+  Loop::Timer silence_;
   bool cancelled_ = false;
 };
 
@@ -101,8 +120,9 @@ RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, 
 }
 
 RepeatedCall::Cancel TryWalk(const std::shared_ptr<Subtree>& subtree, v1::WalkRequest request,
-                             Link* link, Tried tried) {
-  const auto one = std::make_shared<WalkTry>(subtree, link, std::move(tried));
+                             const std::shared_ptr<SilenceLimit>& silence, Link* link,
+                             Tried tried) {
+  const auto one = std::make_shared<WalkTry>(subtree, silence, link, std::move(tried));
   one->Begin(std::move(request));
   return [one] { one->Cancel(); };
 }

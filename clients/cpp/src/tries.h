@@ -35,9 +35,10 @@ RepeatedCall::Cancel TryUnary(const std::shared_ptr<internal::UnaryCall>& call, 
                               Link* link, std::optional<Loop::Clock::time_point> deadline,
                               Tried tried, ConvertFailure convert = CallFailure);
 
-// Reads a subtree into `subtree`.
+// Reads a subtree into `subtree`. The attempt fails if the server is silent for too long; `silence`
+// is shared by the attempts of a call.
 RepeatedCall::Cancel TryWalk(const std::shared_ptr<Subtree>& subtree, v1::WalkRequest request,
-                             Link* link, Tried tried);
+                             const std::shared_ptr<SilenceLimit>& silence, Link* link, Tried tried);
 
 // Adds `watch` to the session's stream, and waits until it has started.
 RepeatedCall::Cancel TryWatch(const std::shared_ptr<Subscription>& watch, Link* link, Tried tried);

@@ -5,6 +5,7 @@ find_package(nlohmann_json REQUIRED)
 
 add_executable(pando_client_test
   access_test.cc
+  answers_test.cc
   backlog_test.cc
   budgets_test.cc
   caches_test.cc
@@ -22,10 +23,12 @@ add_executable(pando_client_test
   plain_calls_test.cc
   profile_test.cc
   programs_test.cc
+  proxy_test.cc
   recovery_test.cc
   scratch_folder.cc
   sessions_test.cc
   sharing_test.cc
+  steered_proxy.cc
   tls_test.cc
   watches_test.cc
   watching_test.cc

@@ -223,6 +223,48 @@ TEST_F(Caches, TreeThatHasBecomeUnreadableIsNotReportedAsDeleted) {
   EXPECT_EQ(cache->Snapshot().nodes.size(), 1U);
 }
 
+TEST_F(Caches, HiddenNode) {
+  const auto session = Connect(), writer = Connect();
+  const std::string node = root_ + "/a";
+  Must(session->Create(node, "1"));
+  const auto cache = Must(session->Cache(root_)), of_node = Must(session->Cache(node));
+  const auto watch = Must(session->Watch({WatchSubtree(root_)}));
+  const auto lines = ChangesOf(cache.get(), root_);
+  Must(writer->SetAcl(SetAclOf(node, "world:anyone:wa")));
+  ExpectLines(lines.get(), {"created =", "created /a=1", "deleted /a=1"});
+  EXPECT_TRUE(cache->status().ok());
+  EXPECT_TRUE(Eventually([&] { return !cache->is_stale(); }));
+  EXPECT_THAT(watch->Next(kPatience), FailedWith(Reason::kPermissionDenied));
+  EXPECT_THAT(session->Watch({WatchNode(node)}), FailedWith(Reason::kPermissionDenied));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(of_node->status()) == Reason::kPermissionDenied; }));
+  EXPECT_TRUE(of_node->is_stale());
+
+  Must(writer->Set(node, "2"));
+  Must(writer->SetAcl(SetAclOf(node, "world:anyone:r")));
+  ExpectLines(lines.get(), {"created /a=2"});
+  ASSERT_TRUE(Eventually([&] { return !of_node->is_stale(); }));
+  EXPECT_EQ(of_node->Get(node)->data, "2");
+}
+
+TEST_F(Caches, RegisterBehindHiddenNode) {
+  const auto session = Connect(), other = Connect({.default_acl = {"world:anyone:a"}});
+  const std::string path = Create(other.get(), "ann", v1::NODE_KIND_EPHEMERAL);
+  EXPECT_THAT(session->Register(path), FailedWith(Reason::kNodeExists));
+  auto waiting = std::async(std::launch::async, [&] {
+    return session->RegisterWhenFree(path, "", {.timeout = kPatience});
+  });
+  EXPECT_EQ(waiting.wait_for(seconds(1)), std::future_status::timeout);
+  Must(other->Delete(path));
+  const auto registration = Must(waiting.get());
+  ASSERT_NE(registration, nullptr);
+
+  Must(other->Transact(Transaction().Delete(path).Create(path)));
+  EXPECT_TRUE(Eventually([&] { return !registration->status().ok(); }));
+  EXPECT_FALSE(registration->is_registered());
+  Must(other->Delete(path));
+  EXPECT_TRUE(Eventually([&] { return registration->is_registered(); }));
+}
+
 TEST_F(Caches, RegistrationWaitsWhileItsNodeMayNotBeCreatedAgain) {
   const auto session = Connect();
   const auto registration = Must(session->Register(root_ + "/ann"));

@@ -81,7 +81,7 @@ TEST_F(Queues, LockExcludes) {
       --inside;
       EXPECT_TRUE(lock->Release().ok());
       EXPECT_TRUE(lock->Release().ok());
-      EXPECT_FALSE(Must(session->Transact(guarded)).compared_true());
+      EXPECT_THAT(session->Transact(guarded), FailedWith(Reason::kCompareFailed));
       EXPECT_FALSE(lock->is_held());
       EXPECT_FALSE(lock->lost().stop_requested());
     }
@@ -210,24 +210,31 @@ TEST_F(Queues, NodeIsNotRegisteredBeyondTheLease) {
   EXPECT_FALSE(registration->is_registered());
 }
 
-TEST_F(Queues, UnreadablePlaceIsRefused) {
-  const auto holder = Connect(), waiter = Connect();
+TEST_F(Queues, WaiterKeepsPosition) {
+  const std::string front = Front(1);
+  const auto holder = Connect();
+  const auto waiter = Connect(
+      {.endpoints = {front}, .session_timeout = seconds(60), .interceptors = Stall::Hook()});
   const auto held = Must(holder->Lock(name()));
   auto waiting = Begin(waiter.get());
   ASSERT_TRUE(Waiting(holder.get(), 1));
-  const std::string place = Describe(holder.get()).waiting(0).ownership_path();
-  Must(holder->SetAcl(SetAclOf(place, "world:anyone:w")));
+  const int64_t token = Describe(holder.get()).waiting(0).fencing_token();
+  // A server keeps a place without keep_place for 5 s after its call was cancelled.
+  {
+    const Stall stall(waiter.get());
+    Ask("cut " + front);
+    std::this_thread::sleep_for(seconds(7));
+  }
   EXPECT_TRUE(held->Release().ok());
-  EXPECT_THAT(waiting.get(), FailedWith(Reason::kPermissionDenied));
-  // The place was given up.
-  Must(holder->Lock(name(), kAlone, {.timeout = seconds(20)}));
+  const auto lock = Must(waiting.get());
+  ASSERT_NE(lock, nullptr);
+  EXPECT_EQ(lock->fencing_token(), token);
 }
 
-TEST_F(Queues, TakeHoldsAnUnreadablePlace) {
+TEST_F(Queues, HolderFollowsAnUnreadablePlace) {
   const auto holder = Connect(), waiter = Connect();
   const auto held = Must(holder->Lock(name()));
-  auto waiting =
-      std::async(std::launch::async, [&] { return Lock::Take(waiter.get(), name(), seconds(20)); });
+  auto waiting = Begin(waiter.get());
   ASSERT_TRUE(Waiting(holder.get(), 1));
   const std::string place = Describe(holder.get()).waiting(0).ownership_path();
   Must(holder->SetAcl(SetAclOf(place, "world:anyone:w")));

@@ -136,7 +136,7 @@ TEST_F(Locks, GuardedWriteRequiresTheLock) {
   *guarded.add_then_operations()->mutable_set() = SetOf(root_, "x");
   EXPECT_TRUE(Must(session->Transact(guarded)).compared_true());
   EXPECT_TRUE(lock->Release().ok());
-  EXPECT_FALSE(Must(session->Transact(guarded)).compared_true());
+  EXPECT_THAT(session->Transact(guarded), FailedWith(Reason::kCompareFailed));
 }
 
 TEST_F(Locks, ResigningElectsTheNextCandidate) {

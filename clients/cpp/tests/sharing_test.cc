@@ -67,11 +67,10 @@ TEST_F(Sharing, RootRefused) {
       {"a:1/x/../y", "not a valid path"},
       {"a:1/" + std::string(4096, 'x'), "not a valid path"},
       {"a/x", "HOST:PORT"},
-      {old, "upgrade the servers"}};
+      {old, "did not reach a Pando server"}};
   for (const auto& [list, says] : cases) {
-    const auto refused = Session::Connect({.endpoints = {list}});
-    EXPECT_THAT(refused,
-                FailedWith(list == old ? Reason::kUnimplemented : Reason::kInvalidArgument));
+    const auto refused = Session::Connect({.endpoints = {list}, .connect_timeout = seconds(5)});
+    EXPECT_THAT(refused, FailedWith(list == old ? Reason::kNoServer : Reason::kInvalidArgument));
     EXPECT_THAT(refused.status().ToString(), HasSubstr(says));
   }
   const auto session = Connect({.endpoints = {old, endpoints()[0] + root_}});
