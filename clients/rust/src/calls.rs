@@ -10,6 +10,7 @@ use crate::acl::apply_default;
 use crate::backlog::Answer;
 use crate::connection::tree;
 use crate::session::ENDLESS;
+use crate::silence::{ATTEMPT_MAX, SilenceLimit};
 use crate::v1::pipeline_operation::Operation;
 use crate::v1::pipeline_result::Result as Answered;
 use crate::v1::{self, Consistency, RequestHeader};
@@ -92,15 +93,14 @@ impl Session {
     /// Returns a subtree, each node before its children, and the revision at which it was read.
     pub async fn walk(&self, request: v1::WalkRequest) -> Result<(Vec<v1::WalkEntry>, i64)> {
         let consistency = request.header.map_or(0, |header| header.consistency);
-        let request = &request;
+        let (request, silence) = (&request, &SilenceLimit::default());
         self.call_on_each_link(|connection, header| async move {
             let header = Some(RequestHeader { consistency, ..header });
-            let mut stream = tree(&connection)
-                .walk(v1::WalkRequest { header, ..request.clone() })
-                .await?
-                .into_inner();
+            let mut client = tree(&connection);
+            let call = client.walk(v1::WalkRequest { header, ..request.clone() });
+            let mut stream = silence.apply(ATTEMPT_MAX, call).await??.into_inner();
             let (mut entries, mut revision) = (Vec::new(), 0);
-            while let Some(part) = stream.message().await? {
+            while let Some(part) = silence.apply(ATTEMPT_MAX, stream.message()).await?? {
                 self.received(part.header).await;
                 entries.extend(part.entries);
                 revision = part.revision;

@@ -214,19 +214,20 @@ impl Claim {
             stat.is_some_and(|stat| stat.create_revision == self.place.fencing_token)
         };
         let target = WatchTarget { with_data: false, ..watch_node(path) };
-        match self.session.watch_state(target).await {
+        let watch = match self.session.watch_state(target).await {
             Ok(watch) if is_place(watch.initial.first().and_then(|node| node.stat)) => {
                 return Ok(Some(watch));
             }
             Err(error) if !error.is_refusal() => return Err(error),
-            // The watch was refused, or does not show the place, so the place is read.
-            _ => {}
-        }
+            watch => watch.ok(),
+        };
+        // The initial state also omits a place that the session may not read. The watch reports the
+        // deletion of such a place all the same.
         let request = GetRequest { path: path.clone(), without_data: true, ..Default::default() };
         match self.session.get(request).await {
             Ok(node) if !is_place(node.stat) => Err(Error::no_node(path, "was deleted")),
             Err(error) if !error.is_refusal() && !error.is_hidden() => Err(error),
-            _ => Ok(None),
+            _ => Ok(watch),
         }
     }
 }

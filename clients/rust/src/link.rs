@@ -192,10 +192,7 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
                 life.watches.disconnected();
                 sleep(REOPEN_PAUSE).await;
             }
-            Ok(()) => {
-                life.watches.disconnected();
-                silence.double();
-            }
+            Ok(()) => life.watches.disconnected(),
         }
     }
 }
@@ -210,10 +207,10 @@ async fn read_watches(
     let base = WATCH_SILENCE_BASE.max(life.timeout() / 2);
     let mut client = tree(connection);
     let call = client.watch_many(ReceiverStream::new(requests));
-    let Ok(opened) = timeout(silence.of(base), call).await else { return Ok(()) };
+    let Ok(opened) = silence.apply(base, call).await else { return Ok(()) };
     let mut stream = opened?.into_inner();
     let mut has_answered = false;
-    while let Ok(response) = timeout(silence.of(base), next(&mut stream)).await {
+    while let Ok(response) = silence.apply(base, next(&mut stream)).await {
         let response = response?;
         if std::mem::replace(&mut has_answered, true) {
             silence.reset();

@@ -261,10 +261,7 @@ impl Keeper {
             if first.is_some() {
                 self.create_first(session, left_by(stat), first).await?;
             } else {
-                // An own node that is unreadable is replaced, because its ACL may name an earlier
-                // password.
-                let is_readable = stat.is_some() && self.read(session).await?.is_some();
-                settle(stat.filter(|_| is_readable)).await?;
+                settle(stat).await?;
                 self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
             }
             loop {

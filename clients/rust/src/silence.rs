@@ -34,6 +34,15 @@ impl SilenceLimit {
         base * (1 << self.doublings.load(Relaxed))
     }
 
+    /// Fails if `step` takes longer than the limit, which then doubles.
+    pub async fn apply<T>(&self, base: Duration, step: impl Future<Output = T>) -> Result<T> {
+        let limit = self.of(base);
+        timeout(limit, step).await.map_err(|_| {
+            self.double();
+            fell_silent(limit)
+        })
+    }
+
     pub fn double(&self) {
         self.doublings.store(DOUBLINGS_MAX.min(self.doublings.load(Relaxed) + 1), Relaxed);
     }

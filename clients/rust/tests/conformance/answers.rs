@@ -27,7 +27,7 @@ async fn set_acl(session: &Session, path: &str, entry: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_resent_transaction_has_its_data_or_says_that_it_was_applied() {
+async fn response_lost() {
     let mut world = World::new().await;
     let (front, job) = (world.front(1), format!("{}/job", world.root));
     let session = world.connect(patient(&front)).await;
@@ -49,7 +49,7 @@ async fn a_resent_transaction_has_its_data_or_says_that_it_was_applied() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn children_begin_again_if_their_revision_is_forgotten() {
+async fn list_of_one_revision() {
     let mut world = World::new().await;
     let server = world.ask("forgetful");
     let session = world.connect(patient(server["direct"].as_str().unwrap())).await;
@@ -72,7 +72,7 @@ async fn children_begin_again_if_their_revision_is_forgotten() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_server_without_a_majority_answers_only_local_reads() {
+async fn read_without_leader() {
     let mut world = World::new().await;
     let options = patient(&world.endpoints()[0]);
     let mut connect = async || world.connect(options.clone()).await.with_timeout(SECOND);
@@ -94,7 +94,7 @@ async fn a_server_without_a_majority_answers_only_local_reads() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_false_guard_fails_a_commit() {
+async fn false_guard() {
     let mut world = World::new().await;
     let (session, root) = (world.connect(world.options()).await, &world.root);
     let lock = session.lock(format!("{root}/lock")).await.unwrap();
@@ -111,7 +111,7 @@ async fn only_a_false_guard_fails_a_commit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hidden_node_is_deleted_from_a_cache_and_comes_back() {
+async fn hidden_node() {
     let mut world = World::new().await;
     let session = world.connect(world.options()).await;
     let path = &format!("{}/a", world.root);
@@ -139,7 +139,7 @@ async fn a_hidden_node_is_deleted_from_a_cache_and_comes_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_registration_waits_for_a_hidden_node_of_another() {
+async fn register_behind_hidden_node() {
     let mut world = World::new().await;
     let session = world.connect(world.options()).await;
     let acl = parse_acl(["world:anyone:a"]).unwrap();
@@ -160,8 +160,15 @@ async fn a_holder_follows_its_unreadable_place() {
     let mut world = World::new().await;
     let (session, other) =
         (world.connect(world.options()).await, world.connect(world.options()).await);
-    let lock = session.lock(&world.root).await.unwrap();
-    set_acl(&session, lock.ownership_path(), "world:anyone:a").await;
+    let held = other.lock(&world.root).await.unwrap();
+    let waiting = tokio::spawn(session.lock(&world.root).into_future());
+    let queue = other.node(&world.root);
+    eventually("it waits", async || queue.children().await.unwrap().len() == 2).await;
+    for name in queue.children().await.unwrap() {
+        set_acl(&other, &format!("{}/{name}", world.root), "world:anyone:w").await;
+    }
+    held.release().await.unwrap();
+    let lock = soon(waiting).await.unwrap().unwrap();
     other.node(lock.ownership_path()).delete().await.unwrap();
     assert_eq!(soon(lock.lost()).await.reason, Reason::NoNode);
     world.end().await;

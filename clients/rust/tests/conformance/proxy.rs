@@ -2,19 +2,19 @@
 
 use std::time::Duration;
 
-use pando::v1::LeaderRequest;
 use pando::v1::election_service_client::ElectionServiceClient;
+use pando::v1::{LeaderRequest, WalkRequest};
 use pando::{Event, Options, Reason, Session, Watch};
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::steered_proxy::SteeredProxy;
 use crate::world::{PATIENCE, World, eventually, failed, soon, until};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Returns a proxy and its ways: a server, and two fronts of that server that can fall silent.
-fn start(world: &mut World) -> (SteeredProxy, [String; 3]) {
-    let ways = [world.endpoints()[0].clone(), world.front(1), world.front(1)];
+/// Returns a proxy and its ways: a server, and a front of that server that can fall silent.
+fn start(world: &mut World) -> (SteeredProxy, [String; 2]) {
+    let ways = [world.endpoints()[0].clone(), world.front(1)];
     (SteeredProxy::start(&ways.each_ref().map(String::as_str)), ways)
 }
 
@@ -33,10 +33,11 @@ async fn next_data(watch: &mut Watch) -> Vec<u8> {
     event.unwrap().unwrap().data.unwrap()
 }
 
+/// The time counts although the caller of the unanswered operation has given up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_silent_pipeline_is_replaced_although_its_caller_has_given_up() {
+async fn silent_pipeline() {
     let mut world = World::new().await;
-    let (proxy, [server, front, _]) = start(&mut world);
+    let (proxy, [server, front]) = start(&mut world);
     proxy.steer("Pipeline", &front);
     let session = proxy.connect(lasting(16)).await;
     let mut events = session.events();
@@ -51,11 +52,17 @@ async fn a_silent_pipeline_is_replaced_although_its_caller_has_given_up() {
 
 /// One test has all these calls, because each takes 20 or 30 s to notice the silence.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn long_calls_leave_a_silent_server() {
+async fn silent_calls() {
     let mut world = World::new().await;
-    let (proxy, [server, front, second_front]) = start(&mut world);
-    for method in ["Lock", "Observe", "WatchMany"] {
-        proxy.steer(method, &front);
+    // Behind a plain front, the server's pings would end the silence after 40 s.
+    let fickle = ["Lock", "Observe", "Walk", "WatchMany"]
+        .map(|method| (method, world.endpoint(&format!("fickle {method}"))));
+    let (leader, second_watches) = (world.leader(), world.endpoint("fickle WatchMany"));
+    let server = world.endpoints()[leader - 1].clone();
+    let ways = [&server, &second_watches].into_iter().chain(fickle.iter().map(|(_, way)| way));
+    let proxy = SteeredProxy::start(&ways.map(String::as_str).collect::<Vec<_>>());
+    for (method, way) in &fickle {
+        proxy.steer(method, way);
     }
     let holder = world.connect(Options { session_timeout: 60 * SECOND, ..world.options() }).await;
     let (waiter, watcher) = (proxy.connect(lasting(60)).await, proxy.connect(lasting(60)).await);
@@ -69,22 +76,30 @@ async fn long_calls_leave_a_silent_server() {
     let queued_at = holder.sync(Default::default()).await.unwrap().header.unwrap().revision;
     let mut watch = watcher.node(&world.root).watch().await.unwrap();
 
-    proxy.steer("Lock", &server);
-    proxy.steer("Observe", &server);
-    proxy.steer("WatchMany", &second_front);
-    world.ask(&format!("silence {front}"));
+    for (_, way) in &fickle {
+        world.ask(&format!("silence {way}"));
+    }
+    let (walker, path) = (waiter.with_timeout(2 * PATIENCE), world.root.clone());
+    let walked =
+        tokio::spawn(async move { walker.walk(WalkRequest { path, ..Default::default() }).await });
+    eventually("the walk", async || proxy.calls_count("Walk") == 1).await;
+    for (method, _) in &fickle {
+        proxy.steer(method, &server);
+    }
+    proxy.steer("WatchMany", &second_watches);
     held.release().await.unwrap();
     config.set("1").await.unwrap();
     assert_eq!(next_data(&mut watch).await, b"1");
     assert_eq!(soon(leaders.next()).await.unwrap().unwrap().unwrap().data, b"waiter");
     let lock = soon(waiting).await.unwrap().unwrap();
     assert!(lock.fencing_token() <= queued_at, "the waiter has lost its position");
+    assert_eq!(walked.await.unwrap().unwrap().0[0].path, world.root);
 
     // A healthy stream has reset the limit, which would otherwise be 60 s.
     config.set("2").await.unwrap();
     assert_eq!(next_data(&mut watch).await, b"2");
     proxy.steer("WatchMany", &server);
-    world.ask(&format!("silence {second_front}"));
+    world.ask(&format!("silence {second_watches}"));
     config.set("3").await.unwrap();
     assert_eq!(next_data(&mut watch).await, b"3");
     assert!(timeout(Duration::ZERO, leaders.next()).await.is_err(), "a leader was repeated");
@@ -93,9 +108,30 @@ async fn long_calls_leave_a_silent_server() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_release_is_repeated_until_it_is_done() {
+async fn waiter_keeps_position() {
     let mut world = World::new().await;
-    let (proxy, [server, front, _]) = start(&mut world);
+    let (proxy, [server, front]) = start(&mut world);
+    proxy.steer("Lock", &front);
+    let (holder, waiter) = (world.connect(world.options()).await, proxy.connect(lasting(60)).await);
+    let held = holder.lock(&world.root).await.unwrap();
+    let waiting = tokio::spawn(waiter.lock(&world.root).into_future());
+    has_places(&holder, &world.root, 2).await;
+    let queued_at = holder.sync(Default::default()).await.unwrap().header.unwrap().revision;
+    proxy.steer("Lock", "403");
+    world.ask(&format!("cut {front}"));
+    // A server keeps a place without keep_place for 5 s after its call was cancelled.
+    sleep(7 * SECOND).await;
+    proxy.steer("Lock", &server);
+    held.release().await.unwrap();
+    assert!(soon(waiting).await.unwrap().unwrap().fencing_token() <= queued_at);
+    waiter.close().await;
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn release_repeated() {
+    let mut world = World::new().await;
+    let (proxy, [server, front]) = start(&mut world);
     let other = world.connect(world.options()).await;
     let session = proxy.connect(lasting(16)).await.with_timeout(SECOND);
     world.ask(&format!("silence {front}"));
@@ -130,7 +166,7 @@ async fn outlasts<T>(
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn own_calls_outlast_a_lost_route() {
     let mut world = World::new().await;
-    let (proxy, [server, ..]) = start(&mut world);
+    let (proxy, [server, _]) = start(&mut world);
     let (session, root) = (proxy.connect(lasting(16)).await.with_timeout(PATIENCE), &world.root);
     outlasts(&proxy, &server, "WatchMany", session.node(root).watch()).await;
     outlasts(&proxy, &server, "Lock", session.lock(root)).await;
