@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import socket
 import threading
 from collections.abc import Callable
@@ -113,12 +114,13 @@ class Statuses(harness.TestCase):
 
 
 class SecondPageFront(proxies.Front):
-    """Calls `act` once, before it forwards the second request that contains `text`."""
+    """Calls `act` once, before it forwards any request with `text` other than the first."""
 
     def __init__(self, port: int, text: bytes, act: Callable[[], None]) -> None:
         self._text = text
         self._act = act
-        self.requests = 0
+        self._requests = 0
+        self._turn = threading.Lock()
         super().__init__(port)
 
     def _pump(self, source: socket.socket, sink: socket.socket, passes: threading.Event,
@@ -126,44 +128,45 @@ class SecondPageFront(proxies.Front):
         with source, contextlib.suppress(OSError):
             while chunk := source.recv(1 << 16):
                 if passes is self._requests_pass and self._text in chunk:
-                    self.requests += 1
-                    if self.requests == 2:
-                        self._act()
+                    with self._turn:
+                        self._requests += 1
+                        if self._requests == 2:
+                            self._act()
                 sink.sendall(chunk)
             sink.shutdown(socket.SHUT_RDWR)
 
 
 class Pages(harness.TestCase):
-    def list_while(self, pandod: harness.Server, act: Callable[[], None]) -> tuple[list[str], int]:
-        """Returns the names other than the fixed ones, and the number of requests for pages."""
+    def list_while(self, pandod: harness.Server, fillers: int) -> list[str]:
+        """Renames the child `a` to `z` and writes large nodes, between two pages of a list.
+
+        Returns the listed names, without those of the children that never change."""
+        caller = api.Caller(pandod.ports[0])
+
+        def act() -> None:
+            caller.ask("TreeService/Transact", then_operations=[
+                {"delete": {"path": "/paged/a"}}, {"create": {"path": "/paged/z"}}])
+            for number in range(fillers):
+                caller.ask("TreeService/Create", path=f"/filler{number}", data=os.urandom(900_000))
+
         lines = [f"create /paged/m{number:05}\n" for number in range(CHILDREN)]
         pandod.pando("create", "-p", "/paged/a")
-        for start in range(0, CHILDREN, 1_000):
-            pandod.pando("txn", "-", input="".join(lines[start:start + 1_000]))
+        for start in range(0, CHILDREN, 4_000):
+            pandod.pando("txn", "-", input="".join(lines[start:start + 4_000]))
         front = SecondPageFront(pandod.ports[0], b"/paged", act)
         self.addCleanup(front.close)
         names = pandod.pando("ls", "/paged", "--endpoints", front.endpoint).stdout.split()
         others = [name for name in names if not name.startswith("m")]
         self.assertEqual(len(names) - len(others), CHILDREN)
-        return others, front.requests
+        pandod.pando("stat", "/paged/z")
+        return others
 
     def test_child_that_is_renamed_between_two_pages_is_listed_once(self) -> None:
-        pandod = self.server().start()
-
-        def rename() -> None:
-            pandod.pando("txn", "-", input="rm /paged/a\ncreate /paged/z\n")
-
-        self.assertEqual(self.list_while(pandod, rename), (["a"], 2))
+        self.assertEqual(self.list_while(self.server().start(), fillers=0), ["a"])
 
     def test_list_starts_again_if_the_server_has_forgotten_its_revision(self) -> None:
         pandod = self.server("--changes-bytes=1MiB").start()
-
-        def rename_and_forget() -> None:
-            pandod.pando("txn", "-", input="rm /paged/a\ncreate /paged/z\n")
-            for number in range(8):
-                pandod.pando("create", f"/filler{number}", "-", input=str(number) * 900_000)
-
-        self.assertEqual(self.list_while(pandod, rename_and_forget), (["z"], 4))
+        self.assertEqual(self.list_while(pandod, fillers=24), ["z"])
 
 
 class WithoutLeader(harness.TestCase):
