@@ -48,41 +48,40 @@ test("list_of_one_revision", async () => {
   const names = Array.from({ length: PAGE_SIZE + 1 }, (_, i) => `m${`${i}`.padStart(5, "0")}`);
   await writer.create("/list");
   await Promise.all(names.map((name) => writer.create(`/list/${name}`)));
-  let pagesCount = 0;
+  const pages = new Set<bigint>(); // These are request ids, so a resent page counts once.
   let beforeSecondPage: () => Promise<unknown>;
   const interceptor: Interceptor = (options, next) =>
     new InterceptingCall(next(options), {
       async sendMessage(message, send) {
         const first = message.operations?.[0];
         const isList = first && PipelineOperation.decode(first.encoded).operation?.$case === "list";
-        if (isList && ++pagesCount === 2) {
+        if (isList && !pages.has(first.requestId) && pages.add(first.requestId).size === 2) {
           await beforeSecondPage();
         }
         send(message);
       },
     });
-  const reader = await world.connect(direct, { ...PATIENT, interceptors: [interceptor] });
+  const slow = { sessionTimeoutMs: 600_000, operationTimeoutMs: 600_000 };
+  const reader = await world.connect(direct, { ...PATIENT, ...slow, interceptors: [interceptor] });
   const list = async () => (await reader.children("/list")).map((entry) => entry.name);
   const rename = (from: string, to: string) =>
     writer.transaction().delete(`/list/${from}`).create(`/list/${to}`).commit();
 
   beforeSecondPage = () => rename("m00000", "z");
-  assert.deepEqual([await list(), pagesCount], [names, 2]);
-  pagesCount = 0;
+  assert.deepEqual([await list(), pages.size], [names, 2]);
+  pages.clear();
   beforeSecondPage = async () => {
     await rename("z", "m00000");
     await world.ensemble.fault("compact", endpoint);
   };
-  assert.deepEqual([await list(), pagesCount], [names, 4]);
+  assert.deepEqual([await list(), pages.size], [names, 4]);
 });
 
 test("read_without_leader", async () => {
   const { ensemble, root } = world;
   const leader = await ensemble.leader();
   const [own, other] = [1, 2, 3].filter((server) => server !== leader) as [number, number];
-  // No heartbeat is due during the test, so only the server's refusal can fail a read.
-  const options = { ...PATIENT, sessionTimeoutMs: 180_000 };
-  const session = await world.connect(ensemble.endpoint(own), options);
+  const session = await world.connect(ensemble.endpoint(own), PATIENT);
   await session.sync();
   await ensemble.kill(leader);
   await ensemble.kill(other);

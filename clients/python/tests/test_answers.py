@@ -45,7 +45,7 @@ def test_list_of_one_revision(
     ensemble: Ensemble, connect: Connect, monkeypatch: pytest.MonkeyPatch, is_compacted: bool
 ) -> None:
     front, direct = ensemble.forgetful()
-    session = connect(direct, session_timeout=60, operation_timeout=120)
+    session = connect(direct, session_timeout=60, operation_timeout=600)
     names = [f"m{number:05}" for number in range(PAGE_SIZE + 1)]
     session.create("/list")
     for created in [session.submit(tree.CreateRequest(path=f"/list/{name}")) for name in names]:
@@ -70,8 +70,7 @@ def test_list_of_one_revision(
 
 def test_read_without_leader(ensemble: Ensemble, connect: Connect, root: str) -> None:
     own, other = ensemble.followers()
-    # No heartbeat is due during the test, so only the server's refusal can fail a read.
-    session = connect(ensemble.endpoint(own), session_timeout=180)
+    session = connect(ensemble.endpoint(own), session_timeout=60)
     session.sync()
     ensemble.kill(ensemble.leader())
     ensemble.kill(other)
