@@ -10,6 +10,7 @@ import shutil
 import subprocess
 import tempfile
 
+from kazoo.client import KazooClient
 from playwright.sync_api import expect, sync_playwright
 
 import harness
@@ -63,6 +64,14 @@ class BrowserCase(harness.TestCase):
         """Starts a command of the CLI that runs until the end of the test."""
         return self.popen([harness.PANDO, *words], stdin=subprocess.PIPE, stderr=subprocess.DEVNULL,
                           env=self.ensemble.environment())
+
+    def zookeeper(self) -> KazooClient:
+        """Returns a client of the ZooKeeper port whose session lasts until the end of the test."""
+        client = KazooClient(f"127.0.0.1:{self.ensemble.leader().ports[3]}", timeout=40)
+        client.start(harness.DEADLINE_S)
+        self.addCleanup(client.close)
+        self.addCleanup(client.stop)
+        return client
 
     def row(self, name):
         return self.page.get_by_role("treeitem", name=name, exact=True)

@@ -79,10 +79,18 @@ class Outage(BrowserCase):
         for server in lost:
             server.kill()
         expect(page.locator("#stale")).to_be_visible()
+        self.shows("NO_LEADER", ".pane")
+        expect(page.locator("pre")).to_be_hidden()
         self.screenshot("stale")
+        ensemble = page.context.new_page()
+        ensemble.goto(console.url + "#/ensemble")
+        expect(ensemble.locator(".member")).to_have_count(3)
+        expect(ensemble.locator("#health")).to_have_text("No leader")
+        ensemble.close()
         wait_for("end", 3)
         for server in lost:
             server.start()
+        self.ensemble.leader()
         self.put("/n", "after")
         wait_for("after")
         self.assertEqual([one for one in page.evaluate("seen") if one != "end"],

@@ -55,6 +55,10 @@ absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
   if (flags.client_timeout == std::chrono::milliseconds(0)) {
     return absl::InvalidArgumentError("--client-timeout must be more than 0");
   }
+  if (globals.stale) {
+    return absl::InvalidArgumentError(
+        "the console cannot use --stale: its callers expect current data");
+  }
   for (const std::string& host : flags.options.hosts) {
     if (host.find_first_of(":/* ") == std::string::npos) continue;
     return absl::InvalidArgumentError(

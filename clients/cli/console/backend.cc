@@ -39,8 +39,7 @@ Backend::Backend(const ConsoleOptions& console)
     : options_(Connection(console.connection).options()),
       share_identity_(console.share_identity),
       personal_(console.personal),
-      cluster_(options_.cluster),
-      revision_(options_.min_revision) {
+      cluster_(options_.cluster) {
   options_.announce_wait = false;
   options_.warn_of_stale_reads = false;
 }
@@ -48,20 +47,14 @@ Backend::Backend(const ConsoleOptions& console)
 ConnectionOptions Backend::OptionsFor(const Caller& caller) const {
   ConnectionOptions options = options_;
   options.cluster = cluster_;
-  options.min_revision = std::max(revision_.load(), caller.min_revision);
-  options.linearizable = options.linearizable || caller.linearizable;
+  options.min_revision = std::max(options.min_revision, caller.min_revision);
+  options.stale = caller.needs_no_leader;
   if (personal_ && caller.credentials.empty()) return options;
   // A server that ignores roots refuses kProxyMark.
   options.checks_root = false;
   options.credentials = caller.credentials;
   if (!share_identity_) options.credentials.insert(options.credentials.begin(), kProxyMark);
   return options;
-}
-
-void Backend::Advance(int64_t revision) {
-  int64_t known = revision_;
-  while (known < revision && !revision_.compare_exchange_weak(known, revision)) {
-  }
 }
 
 Failure Backend::Use(CallKind kind, const Caller& caller, const Work& work) {
@@ -80,12 +73,8 @@ Failure Backend::Use(CallKind kind, const Caller& caller, const Work& work) {
   }
   if (outcome.ok()) outcome = work(connection.get());
   connection->CloseWriteSession();
-  // Only what a server has said counts for other callers, and not the revision that this one asked
-  // for.
   if (connection->cluster() != given.cluster) cluster_ = connection->cluster();
-  Advance(connection->newest_revision());
   Failure failure = FailureOf(outcome, connection.get());
-  if (kind != CallKind::kWrite && connection->IsServerStale()) caller.has_stale_read = true;
   GiveBack(std::move(connection));
   if (failure) FollowRestore(*failure);
   return failure;
@@ -121,7 +110,6 @@ void Backend::FollowRestore(const ServerError& error) {
   if (absl::SimpleAtoi(error.Metadata("restored_cluster_id"), &restored) &&
       (options_.cluster == 0 ||
        model::IsOrReplaces(model::ClusterId(restored), model::ClusterId(options_.cluster)))) {
-    revision_ = 0;
     cluster_ = restored;
   }
 }
@@ -134,13 +122,11 @@ Failure Backend::Run(const Caller& caller, const Work& work) {
   runs_.acquire();
   const absl::Status outcome = work(&connection);
   runs_.release();
-  // Later reads through this console must see what the work has written.
-  if (!absl::IsUnavailable(outcome)) Read(caller, &v1::TreeService::Stub::Sync, {}, &synced);
   return outcome.ok() ? Failure() : FailureOfWork(outcome, connection.refusal());
 }
 
 absl::Status Backend::AskMember(ConnectionOptions options, v1::StatusResponse* response) {
-  options.waits = options.linearizable = false;
+  options.waits = false;
   options.min_revision = 0;
   std::unique_ptr<Connection> connection = Borrow(std::move(options));
   PANDO_RETURN_IF_ERROR(AskStatus(connection.get(), response));

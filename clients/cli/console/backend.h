@@ -2,8 +2,8 @@
 //
 // A connection serves one caller at a time. Each call carries the credentials of that caller, and
 // asks the server to ignore the identities of the connection itself: the console's address and
-// certificate. ConsoleOptions has the exceptions. A read sees all that earlier calls have seen,
-// whichever server answers it.
+// certificate. ConsoleOptions has the exceptions. A read sees every write that was acknowledged
+// before it began, or fails.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_BACKEND_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_BACKEND_H_
 
@@ -28,9 +28,8 @@ namespace pando::cli::console {
 struct Caller {
   std::vector<std::string> credentials;  // SCHEME:CREDENTIAL each
   int64_t min_revision = 0;
-  bool linearizable = false;
-  // Backend sets this when a server that does not serve has answered a read.
-  mutable bool has_stale_read = false;
+  // True for a question about a server itself, which that server can answer without a leader.
+  bool needs_no_leader = false;
 };
 
 // nullopt: success. An error always has a reason.
@@ -76,9 +75,6 @@ class Backend {
 
   const ConnectionOptions& options() const { return options_; }
 
-  // Later reads of all callers see at least this revision.
-  void Advance(int64_t revision);
-
  private:
   static constexpr int kRunsMax = 4;
 
@@ -92,7 +88,6 @@ class Backend {
   const bool share_identity_;
   const bool personal_;
   std::atomic<uint64_t> cluster_;
-  std::atomic<int64_t> revision_;  // the newest that a response has had
   std::counting_semaphore<kRunsMax> runs_{kRunsMax};
   base::Mutex mutex_;
   // The keys are their endpoints (all servers, or one member), and their option checks_root: that

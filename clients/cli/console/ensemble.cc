@@ -39,13 +39,18 @@ std::optional<Response> TakeSessionId(const std::string& text, void (In::*set)(i
   return std::nullopt;
 }
 
+Caller WithoutNeedOfLeader(Caller caller) {
+  caller.needs_no_leader = true;
+  return caller;
+}
+
 }  // namespace
 
 Response GetStatus(const Exchange& exchange) {
   Backend& backend = exchange.shared.backend;
   absl::StatusOr<EnsembleStatus> status;
-  const Failure failure =
-      backend.Use(CallKind::kRead, exchange.caller, [&](Connection* connection) {
+  const Failure failure = backend.Use(
+      CallKind::kRead, WithoutNeedOfLeader(exchange.caller), [&](Connection* connection) {
         status = FetchEnsembleStatus(connection, std::bind_front(&Backend::AskMember, &backend));
         return status.status();
       });
@@ -55,8 +60,9 @@ Response GetStatus(const Exchange& exchange) {
 
 Response GetWhoAmI(const Exchange& exchange) {
   v1::WhoAmIResponse caller;
-  const Failure failure = exchange.shared.backend.Read(
-      exchange.caller, &v1::TreeService::Stub::WhoAmI, v1::WhoAmIRequest(), &caller);
+  const Failure failure =
+      exchange.shared.backend.Read(WithoutNeedOfLeader(exchange.caller),
+                                   &v1::TreeService::Stub::WhoAmI, v1::WhoAmIRequest(), &caller);
   if (failure) return ErrorResponse(*failure);
   Json json = ToJson(caller);
   json["root"] = exchange.shared.backend.root();
@@ -78,8 +84,8 @@ Response GetSessions(const Exchange& exchange) {
 
 Response GetHeaviest(const Exchange& exchange) {
   absl::StatusOr<std::map<int64_t, v1::GetActivityResponse>> by_server;
-  const Failure failure =
-      exchange.shared.backend.Use(CallKind::kRead, exchange.caller, [&](Connection* connection) {
+  const Failure failure = exchange.shared.backend.Use(
+      CallKind::kRead, WithoutNeedOfLeader(exchange.caller), [&](Connection* connection) {
         by_server = FetchActivityOfServers(connection);
         return by_server.status();
       });

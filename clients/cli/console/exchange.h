@@ -44,9 +44,7 @@ struct Exchange {
     int64_t number = 0;
     return absl::SimpleAtoi(Text(name), &number) ? number : otherwise;
   }
-  // The page sends no_undo=false unless its user has ticked the box.
   subtree::OnLoss OnLoss() const {
-    if (!Has("no_undo")) return subtree::OnLoss::kWarn;
     return Flag("no_undo") ? subtree::OnLoss::kIgnore : subtree::OnLoss::kRefuse;
   }
 
@@ -84,6 +82,7 @@ Response GetAccess(const Exchange& exchange);
 // Plans and applies `change`, and leaves its outcome there. Sets `take_back` if it has written.
 Failure ChangeRecursively(const Exchange& exchange, RecursiveChange* change,
                           std::string* take_back);
+Response GetPastAcl(const Exchange& exchange);
 Response PostUndo(const Exchange& exchange);
 Response PostMove(const Exchange& exchange);
 Response GetDump(const Exchange& exchange);

@@ -56,6 +56,7 @@ class Stream {
 struct EntityTag {
   int64_t version = 0;
   int64_t create_revision = 0;
+  uint64_t cluster = 0;
 };
 
 struct Response {

@@ -9,6 +9,7 @@
 #include "cli/console/exchange.h"
 #include "cli/console/target.h"
 #include "cli/console/write_condition.h"
+#include "cli/copy/recursive_plan.h"
 #include "cli/copy/take_back.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/reads.h"
@@ -26,13 +27,15 @@ using History = v1::HistoryService::Stub;
 // How often a PUT starts again because another client has just created the node.
 constexpr int kPutTriesMax = 10;
 
-Response WithETag(const v1::Stat& stat, Response response) {
-  response.tag = {stat.version(), stat.create_revision()};
+// `node` is a response of the servers that has a header and a Stat.
+Response WithETag(const auto& node, Response response) {
+  response.tag = {node.stat().version(), node.stat().create_revision(), node.header().cluster_id()};
   return response;
 }
 
-Response WithAclETag(const v1::Stat& stat, Response response) {
-  response.tag = {stat.acl_version(), stat.create_revision()};
+Response WithAclETag(const auto& node, Response response) {
+  response.tag = {node.stat().acl_version(), node.stat().create_revision(),
+                  node.header().cluster_id()};
   return response;
 }
 
@@ -55,6 +58,21 @@ Failure DeleteLeaf(const Exchange& exchange, const WriteCondition& condition,
   return failure;
 }
 
+// Fails if the history could not bring back what `request` deletes, unless the caller accepts that.
+Failure CheckNothingIsLost(const Exchange& exchange, const v1::TransactRequest& request) {
+  const auto deletes_subtree = [](const auto& one) { return one.delete_().recursive(); };
+  if (exchange.OnLoss() == subtree::OnLoss::kIgnore ||
+      (std::ranges::none_of(request.then_operations(), deletes_subtree) &&
+       std::ranges::none_of(request.else_operations(), deletes_subtree))) {
+    return std::nullopt;
+  }
+  Failure failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
+    return CheckCanBeUndone(connection, request);
+  });
+  if (failure) failure->metadata.erase("maybe_applied");
+  return failure;
+}
+
 Failure ReadNode(const Exchange& exchange, v1::GetResponse* node) {
   const auto revision =
       exchange.Has("revision") ? std::optional(exchange.Number("revision")) : std::nullopt;
@@ -62,6 +80,7 @@ Failure ReadNode(const Exchange& exchange, v1::GetResponse* node) {
     auto read =
         FetchNode(connection, exchange.path, /*without_data=*/exchange.Flag("stat"), revision);
     if (read.ok()) *node = std::move(*read);
+    node->mutable_header()->set_cluster_id(connection->cluster());
     return read.status();
   });
 }
@@ -104,7 +123,7 @@ absl::StatusOr<v1::CreateRequest> CreateRequestOf(const Exchange& exchange) {
 }
 
 Response Created(const v1::CreateResponse& created) {
-  Response response = WithETag(created.stat(), JsonResponse(ToJson(created), 201));
+  Response response = WithETag(created, JsonResponse(ToJson(created), 201));
   response.headers.emplace_back("Location", absl::StrCat("/v1/nodes", EncodePath(created.path())));
   return response;
 }
@@ -115,16 +134,16 @@ Response GetData(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
   // A browser saves it instead of showing it, whatever it looks like.
-  return WithETag(node.stat(), {node.has_data() ? 200 : 204,
-                                {{"Content-Type", "application/octet-stream"},
-                                 {"Content-Disposition", "attachment"}},
-                                node.data()});
+  return WithETag(
+      node, {node.has_data() ? 200 : 204,
+             {{"Content-Type", "application/octet-stream"}, {"Content-Disposition", "attachment"}},
+             node.data()});
 }
 
 Response GetJson(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
-  return WithETag(node.stat(), JsonResponse(ToJson(node)));
+  return WithETag(node, JsonResponse(ToJson(node)));
 }
 
 Response GetChildren(const Exchange& exchange) {
@@ -141,13 +160,14 @@ Response GetChildren(const Exchange& exchange) {
 }
 
 Response GetAcl(const Exchange& exchange) {
+  if (exchange.Has("revision")) return GetPastAcl(exchange);
   v1::GetAclRequest request;
   request.set_path(exchange.path);
   v1::GetAclResponse acl;
   const Failure failure =
       exchange.shared.backend.Read(exchange.caller, &Tree::GetAcl, request, &acl);
   if (failure) return ErrorResponse(*failure);
-  return WithAclETag(acl.stat(), JsonResponse(ToJson(acl)));
+  return WithAclETag(acl, JsonResponse(ToJson(acl)));
 }
 
 Response GetHistory(const Exchange& exchange) {
@@ -191,7 +211,7 @@ Response PutNode(const Exchange& exchange) {
     if (!condition.absent) {
       v1::TransactResult result;
       failure = WriteIf(exchange, condition, operation, &result);
-      if (!failure) return WithETag(result.set().stat(), JsonResponse(ToJson(result.set())));
+      if (!failure) return WithETag(result.set(), JsonResponse(ToJson(result.set())));
       if (condition.exists || failure->reason != "NO_NODE") break;
     }
     v1::CreateResponse created;
@@ -224,7 +244,7 @@ Response PutAcl(const Exchange& exchange) {
   top.set_changed_count(top.changed_count() + change.batched);
   Json json = ToJson(top);
   if (change.operation.set_acl().recursive()) json["take_back"] = take_back;
-  return WithAclETag(top.stat(), JsonResponse(json));
+  return WithAclETag(top, JsonResponse(json));
 }
 
 Response PostNode(const Exchange& exchange) {
@@ -270,7 +290,17 @@ Response PostTransaction(const Exchange& exchange) {
     if (!file.ok()) return Invalid(file.status());
     request = ToRequest(*file);
   }
-  return exchange.Write(&Tree::Transact, request);
+  if (const Failure refusal = CheckNothingIsLost(exchange, request)) return ErrorResponse(*refusal);
+  v1::TransactResponse response;
+  const Failure failure =
+      exchange.shared.backend.Write(exchange.caller, &Tree::Transact, request, &response);
+  if (failure) return ErrorResponse(*failure);
+  if (!response.compared_true() && request.else_operations().empty()) {
+    return ErrorResponse("COMPARE_FAILED",
+                         "nothing was done, because a compare is false and the transaction has no "
+                         "else branch");
+  }
+  return JsonResponse(ToJson(response));
 }
 
 }  // namespace pando::cli::console

@@ -8,6 +8,7 @@
 #include "absl/strings/str_join.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/output/output.h"
 
 namespace pando::cli::console {
 namespace {
@@ -18,7 +19,7 @@ std::string TakeTag(std::string_view* list) {
   const bool is_bare = absl::ascii_isdigit(static_cast<unsigned char>(list->front()));
   size_t size = 0;
   if (is_bare) {
-    size = std::min(list->find_first_not_of("0123456789-"), list->size());
+    size = std::min(list->find_first_not_of("0123456789abcdef-"), list->size());
   } else if (list->starts_with('"') || list->starts_with("W/\"")) {
     const size_t last = list->find('"', list->find('"') + 1);
     if (last != std::string_view::npos) size = last + 1;
@@ -45,25 +46,29 @@ absl::Status ParseTags(const Fields& headers, const char* name,
     found.push_back(TakeTag(&list));
     if (found.back().empty() || !(list.empty() || list.starts_with(','))) {
       return absl::InvalidArgumentError(absl::StrCat(
-          name, " must be * or a list of ETags such as \"3\", not ", base::Quoted(joined)));
+          name, " must be * or a list of ETags in quotes, not ", base::Quoted(joined)));
     }
   }
 }
 
-bool AnyTagMatches(const Preconditions::Tags& tags, std::optional<EntityTag> current, bool weakly) {
+bool AnyTagMatches(const Preconditions::Tags& tags, std::optional<EntityTag> current, bool weakly,
+                   bool by_version = true) {
   return std::any_of(tags.begin(), tags.end(), [&](std::string_view tag) {
     if (tag == "*") return true;
     if (weakly && tag.starts_with("W/")) tag.remove_prefix(2);
-    return current && (tag == TagText(*current, false) || tag == TagText(*current, true));
+    return current &&
+           (tag == TagText(*current) || (by_version && tag == VersionText(current->version)));
   });
 }
 
 }  // namespace
 
-std::string TagText(const EntityTag& tag, bool unique) {
-  return absl::StrCat("\"", tag.version, unique ? absl::StrCat("-", tag.create_revision) : "",
+std::string TagText(const EntityTag& tag) {
+  return absl::StrCat("\"", tag.version, "-", tag.create_revision, "-", ClusterIdText(tag.cluster),
                       "\"");
 }
+
+std::string VersionText(int64_t version) { return absl::StrCat("\"", version, "\""); }
 
 bool Preconditions::IfMatchHolds(bool exists, std::optional<EntityTag> tag) const {
   return !if_match || (exists && AnyTagMatches(*if_match, tag, /*weakly=*/false));
@@ -71,6 +76,10 @@ bool Preconditions::IfMatchHolds(bool exists, std::optional<EntityTag> tag) cons
 
 bool Preconditions::IfNoneMatchHolds(bool exists, std::optional<EntityTag> tag) const {
   return !if_none_match || !exists || !AnyTagMatches(*if_none_match, tag, /*weakly=*/true);
+}
+
+bool Preconditions::HasCopy(std::optional<EntityTag> tag) const {
+  return if_none_match && AnyTagMatches(*if_none_match, tag, /*weakly=*/true, /*by_version=*/false);
 }
 
 absl::StatusOr<Preconditions> ParsePreconditions(const Fields& headers) {

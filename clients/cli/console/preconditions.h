@@ -1,8 +1,11 @@
 // Preconditions: the headers If-Match and If-None-Match (RFC 9110, section 13).
 //
-// A node has two entity tags, and either matches. "3" is its version, which starts again when the
-// node is created anew. "3-57" adds its create revision, and so is never used twice. No response
-// has a Last-Modified, so the conditions on dates are ignored, as the RFC demands.
+// A node's entity tag is "VERSION-CREATE_REVISION-CLUSTER_ID", and is never used twice. The version
+// starts again when the node is created anew, which changes the create revision. A restore takes
+// the version back, and changes the cluster id.
+//
+// A condition may also name a version alone, such as "3", as `pando set --version` does. No
+// response has a Last-Modified, so the conditions on dates are ignored, as the RFC demands.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_PRECONDITIONS_H_
 #define PANDO_CLIENTS_CLI_CONSOLE_PRECONDITIONS_H_
 
@@ -15,8 +18,9 @@
 
 namespace pando::cli::console {
 
-// Returns one of the two forms, with its quotes.
-std::string TagText(const EntityTag& tag, bool unique);
+// Both return the text with its quotes.
+std::string TagText(const EntityTag& tag);
+std::string VersionText(int64_t version);
 
 struct Preconditions {
   using Tags = std::vector<std::string>;  // each *, "TEXT" or W/"TEXT"
@@ -26,6 +30,9 @@ struct Preconditions {
   // A header that is absent holds. `tag`: nullopt if the resource has none.
   bool IfMatchHolds(bool exists, std::optional<EntityTag> tag) const;
   bool IfNoneMatchHolds(bool exists, std::optional<EntityTag> tag) const;
+  // Returns true if If-None-Match proves that the caller has the data with this `tag` already. A
+  // version does not prove that.
+  bool HasCopy(std::optional<EntityTag> tag) const;
 };
 
 // INVALID_ARGUMENT names the header that is malformed.

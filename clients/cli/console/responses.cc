@@ -17,6 +17,7 @@ constexpr std::pair<std::string_view, int> kStatusOfReason[] = {
     {"NO_ROUTE", 404},
     {"WRONG_METHOD", 405},
     {"CONFLICT", 409},
+    {"COMPARE_FAILED", 412},
     {"UNIMPLEMENTED", 501},
     {"NO_SERVER", 503},
     // The API's, where gRPC's code says too little or the console uses them, too.

@@ -34,13 +34,13 @@ struct Entry {
 };
 
 // The first entry that fits is used. A parameter is a flag, a number (#), a text ($), or a text
-// that can be repeated (*).
+// that can be repeated (*). unique_etag and linearizable name what every request does anyway.
 constexpr Entry kEntries[] = {
     {"GET", "/v1/nodes/", "stat", "revision# unique_etag", GetJson},
     {"GET", "/v1/nodes/", "json", "revision# unique_etag", GetJson},
     {"GET", "/v1/nodes/", "children", "prefix$ page_size# page_token$ with_stat with_data",
      GetChildren},
-    {"GET", "/v1/nodes/", "acl", "unique_etag", GetAcl},
+    {"GET", "/v1/nodes/", "acl", "revision# unique_etag", GetAcl},
     {"GET", "/v1/nodes/", "access", "", GetAccess},
     {"GET", "/v1/nodes/", "history",
      "recursive start_revision# since_ms# without_data page_token$ newest_first page_size# "
@@ -48,19 +48,20 @@ constexpr Entry kEntries[] = {
      GetHistory},
     {"GET", "/v1/nodes/", "watch", "recursive start_revision# without_data", GetWatch},
     {"GET", "/v1/nodes/", "", "revision# unique_etag", GetData},
-    {"PUT", "/v1/nodes/", "acl", "recursive batches unique_etag", PutAcl},
+    {"PUT", "/v1/nodes/", "acl", "recursive batches no_undo unique_etag", PutAcl},
     {"PUT", "/v1/nodes/", "", "parents null grant* unique_etag", PutNode},
     {"POST", "/v1/nodes/", "", "parents null grant* sequential container ttl_ms# unique_etag",
      PostNode},
-    {"DELETE", "/v1/nodes/", "", "recursive batches no_undo", DeleteNode},
-    {"POST", "/v1/transactions", "", "", PostTransaction},
+    {"DELETE", "/v1/nodes/", "", "recursive batches no_undo none_created_since#", DeleteNode},
+    {"POST", "/v1/transactions", "", "no_undo", PostTransaction},
     {"POST", "/v1/undo/", "",
-     "to$ zone$ deletion# only_node partial no_namespaces no_undo force dry_run unchanged_since#",
+     "to$ zone$ deletion# only_node keep_acls partial no_namespaces no_undo force dry_run "
+     "unchanged_since#",
      PostUndo},
     {"POST", "/v1/move/", "", "to$ no_namespaces dry_run unchanged_since#", PostMove},
     {"GET", "/v1/dumps/", "", "no_acls partial", GetDump},
     {"POST", "/v1/dumps/", "",
-     "delete partial no_namespaces no_undo force dry_run unchanged_since#", PostDump},
+     "delete keep_acls partial no_namespaces no_undo force dry_run unchanged_since#", PostDump},
     {"GET", "/v1/watch", "", "node* children* subtree* start_revision# without_data", GetWatch},
     {"GET", "/v1/search/", "", "name$ data$ limit#", GetMatches},
     {"GET", "/v1/locks/", "", "", GetLocks},
@@ -163,7 +164,7 @@ Response AnswerRead(const Entry& entry, const Exchange& exchange) {
   if (!exchange.preconditions.IfMatchHolds(true, response.tag)) return PreconditionFailed();
   // The views in JSON have a Stat, which can change while their tag stays the same.
   const std::optional<EntityTag> tag = entry.view.empty() ? response.tag : std::nullopt;
-  if (exchange.preconditions.IfNoneMatchHolds(true, tag)) return response;
+  if (!exchange.preconditions.HasCopy(tag)) return response;
   return {.status = 304, .tag = response.tag};
 }
 
@@ -194,16 +195,12 @@ Response Answer(const Entry& entry, Exchange exchange) {
     return ErrorResponse("UNAUTHENTICATED", absl::StrCat(credentials.status().message()));
   }
   exchange.caller = {.credentials = *std::move(credentials),
-                     .min_revision = exchange.Number("min_revision"),
-                     .linearizable = exchange.Flag("linearizable")};
+                     .min_revision = exchange.Number("min_revision")};
   absl::StatusOr<Preconditions> preconditions = ParsePreconditions(request.headers);
   if (!preconditions.ok()) return Invalid(preconditions.status());
   exchange.preconditions = *std::move(preconditions);
   Response response = (entry.method == "GET" ? AnswerRead : AnswerWrite)(entry, exchange);
-  if (response.tag) {
-    response.headers.emplace_back("ETag", TagText(*response.tag, exchange.Flag("unique_etag")));
-  }
-  if (exchange.caller.has_stale_read) response.headers.emplace_back("Pando-Stale", "true");
+  if (response.tag) response.headers.emplace_back("ETag", TagText(*response.tag));
   return response;
 }
 

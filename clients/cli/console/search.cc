@@ -7,10 +7,10 @@
 #include <string_view>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
 #include "cli/connection/unread_nodes.h"
 #include "cli/console/exchange.h"
+#include "cli/console/search_text.h"
 #include "model/contender.h"
 #include "model/path.h"
 #include "model/place_name.h"
@@ -26,11 +26,11 @@ constexpr std::chrono::seconds kSearchTimeMax{20};
 struct Scan {
   std::function<void()> start;                     // again if the server is lost
   std::function<bool(const v1::WalkEntry&)> take;  // false: no room for more
-  std::function<Json()> found;
+  std::function<Json()> found;                     // the fields of the response
 };
 
-// Responds with what `scan` has found, under `name`, and with how far it has got.
-Response RunScan(const Exchange& exchange, bool with_data, const char* name, const Scan& scan) {
+// Responds with what `scan` has found, and with how far it has got.
+Response RunScan(const Exchange& exchange, bool with_data, const Scan& scan) {
   v1::WalkRequest request;
   request.set_path(exchange.path);
   request.set_without_data(!with_data);
@@ -49,7 +49,8 @@ Response RunScan(const Exchange& exchange, bool with_data, const char* name, con
     while (has_room && rpc->Read(&part)) {
       for (int i = 0; has_room && i < part.entries_size(); ++i, ++scanned) {
         unread.OnRead(part.entries(i));
-        has_room = scan.take(part.entries(i));
+        // One message can take long, if it has many gzipped nodes.
+        has_room = scan.take(part.entries(i)) && std::chrono::system_clock::now() < deadline;
       }
     }
     if (!has_room) context->TryCancel();
@@ -64,39 +65,49 @@ Response RunScan(const Exchange& exchange, bool with_data, const char* name, con
         return connection->Call(CallKind::kStream, walk);
       });
   if (failure) return ErrorResponse(*failure);
-  return JsonResponse({{"revision", part.revision()},
-                       {name, scan.found()},
-                       {"scanned", scanned},
-                       {"complete", complete},
-                       {"unreadable", complete ? unread.count() : 0}});
-}
-
-bool HasText(std::string_view text, const std::string& lower_case) {
-  return lower_case.empty() ||
-         absl::AsciiStrToLower(std::string(text)).find(lower_case) != std::string::npos;
+  Json json = {{"revision", part.revision()},
+               {"scanned", scanned},
+               {"complete", complete},
+               {"unreadable", complete ? unread.count() : 0}};
+  json.update(scan.found());
+  return JsonResponse(json);
 }
 
 }  // namespace
 
 Response GetMatches(const Exchange& exchange) {
-  const std::string name = absl::AsciiStrToLower(exchange.Text("name"));
-  const std::string data = absl::AsciiStrToLower(exchange.Text("data"));
+  const absl::StatusOr<SearchText> name = SearchText::Of(exchange.Text("name"));
+  const absl::StatusOr<SearchText> data = SearchText::Of(exchange.Text("data"));
+  for (const absl::Status& status : {name.status(), data.status()}) {
+    if (!status.ok()) return ErrorResponse("UNIMPLEMENTED", absl::StrCat(status.message()));
+  }
+  const bool with_data = !exchange.Text("data").empty();
   const int64_t limit = exchange.Number("limit", kMatchesDefault);
-  if (name.empty() && data.empty()) {
+  if (exchange.Text("name").empty() && !with_data) {
     return ErrorResponse("INVALID_ARGUMENT", "say what to find: name=TEXT, data=TEXT or both");
   }
   if (limit < 1 || limit > kMatchesMax) {
     return ErrorResponse("INVALID_ARGUMENT", absl::StrCat("limit must be from 1 to ", kMatchesMax));
   }
   Json matches;
+  int64_t partly_searched = 0;
   const auto take = [&](const v1::WalkEntry& node) {
-    if (!HasText(model::LastName(node.path()), name) || !HasText(node.data(), data)) return true;
+    if (!name->IsIn(model::LastName(node.path()))) return true;
+    const SearchText::Outcome outcome = data->FindInData(node.data());
+    if (outcome == SearchText::Outcome::kAbsentFromStart) ++partly_searched;
+    if (outcome != SearchText::Outcome::kFound) return true;
     if (matches.size() == static_cast<size_t>(limit)) return false;
     matches.push_back({{"path", node.path()}, {"stat", StatJson(node.stat())}});
     return true;
   };
-  return RunScan(exchange, /*with_data=*/!data.empty(), "matches",
-                 {[&] { matches = Json::array(); }, take, [&] { return matches; }});
+  const auto start = [&] {
+    matches = Json::array();
+    partly_searched = 0;
+  };
+  const auto found = [&] {
+    return Json{{"matches", matches}, {"partly_searched", partly_searched}};
+  };
+  return RunScan(exchange, with_data, {start, take, found});
 }
 
 // The servers have no list of locks: a lock is a node with places below it.
@@ -119,9 +130,9 @@ Response GetLocks(const Exchange& exchange) {
     for (const auto& [key, count] : places) {
       locks.push_back({{"path", key.first}, {"recipe", key.second}, {"places_count", count}});
     }
-    return locks;
+    return Json{{"locks", locks}};
   };
-  return RunScan(exchange, /*with_data=*/false, "locks", {[&] { places.clear(); }, take, found});
+  return RunScan(exchange, /*with_data=*/false, {[&] { places.clear(); }, take, found});
 }
 
 }  // namespace pando::cli::console

@@ -1,4 +1,5 @@
 // The routes that change and dump subtrees, with the plans of the command line.
+#include <algorithm>
 #include <functional>
 #include <optional>
 #include <string>
@@ -9,6 +10,8 @@
 #include "absl/strings/str_join.h"
 #include "base/quantity.h"
 #include "base/status.h"
+#include "cli/connection/unread_nodes.h"
+#include "cli/connection/walk.h"
 #include "cli/console/exchange.h"
 #include "cli/console/http_connection.h"
 #include "cli/copy/consent.h"
@@ -17,6 +20,7 @@
 #include "cli/copy/report.h"
 #include "cli/copy/take_back.h"
 #include "cli/copy/undo.h"
+#include "cli/output/acl_text.h"
 #include "cli/subtree/command_session.h"
 #include "cli/subtree/dump.h"
 
@@ -51,6 +55,7 @@ CopyOptions CopyOptionsOf(const Exchange& exchange) {
                       .on_loss = exchange.OnLoss(),
                       .only_top = exchange.Flag("only_node"),
                       .list_steps = exchange.Flag("dry_run")};
+  options.keeps_acls = exchange.Flag("keep_acls");
   if (exchange.Flag("force")) options.accepted.insert(Risk::kSurprise);
   if (exchange.Flag("no_namespaces")) options.accepted.insert(Risk::kLeavesNamespace);
   if (exchange.Flag("partial")) options.accepted.insert(Risk::kPartial);
@@ -70,6 +75,30 @@ absl::Status ApplyInSession(const Exchange& exchange, Connection* connection, Co
         /*is_complete=*/applied.ok(), OptionsToReach(exchange.shared.backend.options()));
   }
   return applied;
+}
+
+// Fails if the subtree of a recursive `plan` has a node that was created after the revision
+// `since`.
+absl::Status CheckNoneCreated(Connection* connection, int64_t since, CopyPlan* plan) {
+  v1::WalkRequest request;
+  request.set_path(plan->top);
+  request.set_without_data(true);
+  UnreadNodes unread(plan->top);
+  int64_t created = 0;
+  int64_t children_changed = 0;
+  PANDO_RETURN_IF_ERROR(Walk(connection, request, [&](const v1::WalkEntry& node) {
+    unread.OnRead(node);
+    created = std::max(created, node.stat().create_revision());
+    children_changed = std::max(children_changed, node.stat().children_revision());
+    return absl::OkStatus();
+  }));
+  // The creation of a node that the caller may not read shows only in the Stat of its parent.
+  if (unread.count() > 0) created = std::max(created, children_changed);
+  if (created <= since) return absl::OkStatus();
+  plan->recursive->refusal = {.reason = "CONFLICT",
+                              .metadata = {{"created_revision", absl::StrCat(created)}}};
+  return absl::FailedPreconditionError(absl::StrCat("nothing was deleted, because the subtree at ",
+                                                    plan->top, " has got new nodes meanwhile"));
 }
 
 // A preview and its confirmation are two requests, and each makes the plan anew.
@@ -110,6 +139,7 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
                      {"atomic", plan.atomic()},
                      {"revision", plan.revision},
                      {"needs_force", !plan.concerns.empty()},
+                     {"widens_access", plan.counts.opened > 0},
                      {"notes", plan.notes},
                      {"take_back", take_back},
                      {"warnings", plan.warnings},
@@ -131,6 +161,10 @@ Failure ChangeRecursively(const Exchange& exchange, RecursiveChange* change,
                                                                                : "CONFLICT"};
           return refused;
         }
+        if (exchange.Has("none_created_since")) {
+          PANDO_RETURN_IF_ERROR(
+              CheckNoneCreated(connection, exchange.Number("none_created_since"), &plan));
+        }
         absl::Status applied = ApplyInSession(exchange, connection, &plan, take_back);
         // A caller tries again after such an error as OVERLOADED, so it must keep its reason.
         if (!applied.ok() && Classify(connection->last_error()) == ErrorClass::kTryAgain)
@@ -147,6 +181,43 @@ Failure ChangeRecursively(const Exchange& exchange, RecursiveChange* change,
   if (!plan.has_written) failure->metadata.erase("maybe_applied");
   if (!take_back->empty()) failure->metadata["take_back"] = *take_back;
   return failure;
+}
+
+Response GetPastAcl(const Exchange& exchange) {
+  const int64_t revision = exchange.Number("revision");
+  if (revision == 0) return ErrorResponse("INVALID_ARGUMENT", "revision must be 1 or more");
+  subtree::ReadOptions options;
+  options.with_acl = options.with_system = options.with_unreadable = options.may_be_missing = true;
+  options.depth_max = 1;
+  options.show_progress = false;
+  std::optional<subtree::Node> top;
+  Failure failure =
+      exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) -> absl::Status {
+        subtree::SortedTree tree;
+        PANDO_RETURN_IF_ERROR(
+            subtree::ReadTreeAt(connection, exchange.path, {.revision = revision}, options, &tree));
+        return subtree::ForEachNode(&tree, [&](subtree::Node node) {
+          if (node.path.empty()) top = std::move(node);
+          return absl::OkStatus();
+        });
+      });
+  const auto refuse = [&](grpc::StatusCode code, const char* reason, const char* what) {
+    return ErrorResponse({.code = code,
+                          .reason = reason,
+                          .message = absl::StrCat(what, exchange.path, " at revision ", revision)});
+  };
+  if (failure) {
+    failure->metadata.erase("maybe_applied");
+    return ErrorResponse(*failure);
+  }
+  if (!top) return refuse(grpc::StatusCode::NOT_FOUND, "NO_NODE", "there was no node ");
+  if (top->acl.empty()) {
+    return refuse(grpc::StatusCode::OUT_OF_RANGE, "COMPACTED", "the history lacks the ACL of ");
+  }
+  v1::GetAclResponse acl;
+  acl.mutable_header()->set_revision(revision);
+  ToProto(top->acl, acl.mutable_acl());
+  return JsonResponse(ToJson(acl));
 }
 
 Response PostUndo(const Exchange& exchange) {

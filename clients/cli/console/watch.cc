@@ -10,6 +10,7 @@
 //
 // An EventSource connects again after a stream has ended, but never after a status other than 200.
 // So it gets an error that may pass as a stream with only `end`, and a final one as a status.
+#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -21,6 +22,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/mutex.h"
 #include "base/text.h"
+#include "cli/connection/silence_limit.h"
 #include "cli/console/exchange.h"
 
 namespace pando::cli::console {
@@ -28,6 +30,8 @@ namespace {
 
 // Leaves some of kConnectionsMax to other requests.
 constexpr int kEventStreamsMax = 400;
+// A server sends a message at least every 10 s.
+constexpr std::chrono::seconds kEventStreamSilenceMax{20};
 constexpr char kRetryField[] = "retry: 1000\n";
 
 // The first event that the client does not have.
@@ -80,15 +84,17 @@ class EventStream final : public Stream {
 
   std::string Next() override {
     while (unsent_.empty() && reader_ != nullptr) {
-      if (reader_->Read(&message_)) {
+      if (ReadMessage()) {
         unsent_ = TakeMessage();
         if (unsent_.empty()) unsent_ = Mark("progress");
         break;
       }
-      // Whatever has ended the watch, opening it again either works or gives the reason.
-      std::exchange(reader_, nullptr)->Finish();
+      const grpc::Status status = std::exchange(reader_, nullptr)->Finish();
       if (IsCancelled()) break;
-      const Failure failure = Open();
+      // A new watch would silently leave out the node that has been hidden. After any other end,
+      // opening the watch again either works or gives the reason.
+      const bool is_denied = status.error_code() == grpc::StatusCode::PERMISSION_DENIED;
+      const Failure failure = is_denied ? ErrorOf(status) : Open();
       unsent_ = failure ? End(*failure) : TakeMessage();
     }
     return std::exchange(unsent_, {});
@@ -112,6 +118,10 @@ class EventStream final : public Stream {
     return cancelled_;
   }
 
+  bool ReadMessage() {
+    return silence_->Within([this] { return reader_->Read(&message_); });
+  }
+
   // Starts the watch at next_, and reads its first message.
   Failure Open() {
     request_.set_start_revision(next_.revision);
@@ -123,28 +133,29 @@ class EventStream final : public Stream {
             // The call outlives this function, and so does its own context.
             const auto context = std::make_shared<grpc::ClientContext>();
             Sign(connection->options(), context.get());
+            silence_.reset();
             {
               const base::MutexLock lock(&mutex_);
               if (cancelled_)
                 return grpc::Status(grpc::StatusCode::ABORTED, "the stream is closed");
               context_ = context;
             }
-            reader_ = server.tree->Watch(context.get(), request_);
-            if (reader_->Read(&message_)) {
+            silence_.emplace(context.get(), kEventStreamSilenceMax);
+            reader_ = silence_->Within([&] { return server.tree->Watch(context.get(), request_); });
+            if (ReadMessage()) {
               connection->OnResponseHeader(message_.header());
               return grpc::Status();
             }
             const grpc::Status status = std::exchange(reader_, nullptr)->Finish();
-            return status.ok() ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the watch has ended")
-                               : status;
+            return status.ok() || silence_->has_cancelled()
+                       ? grpc::Status(grpc::StatusCode::UNAVAILABLE, "the watch has ended")
+                       : status;
           });
     });
   }
 
   // Returns the events of message_ that the client does not have.
   std::string TakeMessage() {
-    // A client that reads a node because of an event must not get an older state.
-    shared_.backend.Advance(message_.header().revision());
     std::string text;
     for (int i = 0; i < message_.events_size(); ++i) {
       const v1::WatchEvent& event = message_.events(i);
@@ -184,6 +195,7 @@ class EventStream final : public Stream {
   bool cancelled_ PANDO_GUARDED_BY(mutex_) = false;
   std::shared_ptr<grpc::ClientContext> context_ PANDO_GUARDED_BY(mutex_);
   std::unique_ptr<grpc::ClientReader<v1::WatchResponse>> reader_;  // null: ended
+  std::optional<SilenceLimit> silence_;  // Declared after `context_`, which must outlive it.
 };
 
 v1::WatchRequest WatchRequestOf(const Exchange& exchange) {

@@ -27,7 +27,7 @@ bool ResolveWithoutRead(const Exchange& exchange, WriteCondition* condition) {
   int64_t version = 0;
   if (!absl::SimpleAtoi(tag.substr(1, tag.size() - 2), &version) || version < 0) return false;
   condition->version = version;
-  return tag == TagText({.version = version}, /*unique=*/false);
+  return tag == VersionText(version);
 }
 
 }  // namespace
@@ -36,7 +36,6 @@ Failure ResolveCondition(const Exchange& exchange, WriteCondition* condition) {
   if (ResolveWithoutRead(exchange, condition)) return std::nullopt;
   const Preconditions& wanted = exchange.preconditions;
   v1::GetRequest request;
-  request.mutable_header()->set_consistency(v1::CONSISTENCY_LINEARIZABLE);
   request.set_path(exchange.path);
   request.set_without_data(true);
   v1::GetResponse node;
@@ -47,13 +46,12 @@ Failure ResolveCondition(const Exchange& exchange, WriteCondition* condition) {
   }
   const v1::Stat& stat = node.stat();
   const EntityTag tag{exchange.Flag("acl") ? stat.acl_version() : stat.version(),
-                      stat.create_revision()};
+                      stat.create_revision(), node.header().cluster_id()};
   *condition = {.exists = true, .version = tag.version, .create_revision = tag.create_revision};
   if (wanted.IfMatchHolds(true, tag) && wanted.IfNoneMatchHolds(true, tag)) return std::nullopt;
   return ServerError{
       .reason = "BAD_VERSION",
-      .message = absl::StrCat("the condition does not hold: the node has version ", tag.version,
-                              ", and was created at revision ", tag.create_revision),
+      .message = absl::StrCat("the condition does not hold: the ETag is ", TagText(tag)),
       .metadata = {{"path", exchange.path}, {"actual_version", absl::StrCat(tag.version)}}};
 }
 

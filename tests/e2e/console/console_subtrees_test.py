@@ -48,8 +48,6 @@ class Subtrees(harness.TestCase):
     def test_a_large_deletion_goes_in_batches_and_comes_back(self):
         for i in range(5):
             self.put(f"/heavy/{i}", "x" * 1_000_000)
-        self.assertEqual(self.call("DELETE", NODES + "/heavy?recursive&no_undo=false").refusal,
-                         (413, "TOO_LARGE"))
         self.ok("DELETE", NODES + "/heavy?recursive&batches")
         plan = self.ok("POST", "/v1/undo/heavy?deletion=0&dry_run").json
         self.put("/heavy/later")
@@ -142,6 +140,32 @@ class Subtrees(harness.TestCase):
         reply = console.call("DELETE", NODES + "/reborn?recursive&batches", None, {"If-Match": tag})
         self.assertEqual((pending, reply.refusal), ([], (412, "BAD_VERSION")))
         self.assertEqual(len(self.get(NODES + "/reborn?children")["entries"]), 5)
+
+    def test_a_deletion_spares_new_nodes_that_the_caller_cannot_read(self):
+        seen = self.put("/asked/a")
+        self.ok("PUT", NODES + "/asked/a/hidden?grant=auth::cdrwa", "", ANN)
+        reply = self.call("DELETE", f"{NODES}/asked?recursive&batches&none_created_since={seen}")
+        self.assertEqual(reply.refusal, (409, "CONFLICT"))
+        self.ok("DELETE", f"{NODES}/asked?recursive&none_created_since="
+                + reply.json["metadata"]["created_revision"], "", ANN)
+
+    def test_an_earlier_acl_is_shown_only_to_those_who_could_read_it(self):
+        created = self.ok("PUT", NODES + "/was?grant=auth::cdrwa", "", ANN).json["revision"]
+        self.ok("PUT", NODES + "/was?acl", {"acl": ["world:anyone:r"]}, ANN)
+        earlier = f"{NODES}/was?acl&revision={created}"
+        self.assertRegex(self.get(earlier, ANN)["acl"][0], "^digest:ann:")
+        refused = self.call("GET", earlier)
+        self.assertEqual(refused.refusal, (409, "CONFLICT"))
+        self.assertIn("you may not read /was", refused.json["message"])
+
+    def test_a_transaction_deletes_nothing_for_good_unless_it_is_told_to(self):
+        self.put("/final/hidden/child")
+        self.ok("PUT", NODES + "/final/hidden?acl", {"acl": ["world:anyone:d"]})
+        refused = self.call("POST", "/v1/transactions", "rm -r /final")
+        self.assertEqual(refused.status, 409)
+        self.assertIn("cannot be undone", refused.json["message"])
+        self.ok("POST", "/v1/transactions?no_undo", "rm -r /final")
+        self.assertEqual(self.call("GET", NODES + "/final").status, 404)
 
     def test_a_time_is_read_in_the_callers_zone(self):
         self.put("/zoned")

@@ -1,5 +1,6 @@
 """Tests the HTTP API of `pando console`. harness.console checks each call against OpenAPI."""
 
+import gzip
 import json
 import re
 import subprocess
@@ -43,12 +44,13 @@ class Api(harness.TestCase):
         self.assertEqual(self.ok("DELETE", NODES + "/bytes").json["removed_count"], 1)
         self.assertEqual(self.call("GET", NODES + "/bytes").refusal, (404, "NO_NODE"))
 
-    def test_the_etag_is_the_version(self):
+    def test_a_condition_may_name_the_version(self):
         node, new = NODES + "/versioned", {"If-None-Match": "*"}
         self.assertEqual(self.call("PUT", node, "a", {"If-Match": "*"}).refusal, (412, "NO_NODE"))
-        self.assertEqual(self.ok("PUT", node, "a", new).headers["ETag"], '"0"')
+        first = self.ok("PUT", node, "a", new).headers["ETag"]
         self.assertEqual(self.call("PUT", node, "b", new).refusal, (412, "NODE_EXISTS"))
-        self.assertEqual(self.ok("PUT", node, "b", {"If-Match": '"0"'}).headers["ETag"], '"1"')
+        second = self.ok("PUT", node, "b", {"If-Match": '"0"'}).headers["ETag"]
+        self.assertNotEqual(first, second)
         for method in ("PUT", "DELETE"):
             stale = self.call(method, node, headers={"If-Match": '"0"'})
             self.assertEqual(stale.refusal, (412, "BAD_VERSION"))
@@ -56,7 +58,7 @@ class Api(harness.TestCase):
             for tag in ('"1', '"1" "2"', "-1", '*, "1"'):
                 self.assertEqual(self.call(method, node, headers={"If-Match": tag}).status, 400)
         read = self.ok("GET", node)
-        self.assertEqual((read.body, read.headers["ETag"]), (b"b", '"1"'))
+        self.assertEqual((read.body, read.headers["ETag"]), (b"b", second))
         self.ok("DELETE", node, headers={"If-Match": "1"})
 
     def test_conditions_follow_rfc_9110(self):
@@ -67,31 +69,33 @@ class Api(harness.TestCase):
                 (None, '"7", W/"0"', 304, 412), (None, "*", 304, 412), (None, '"7"', 200, 200),
                 ("*", '"7"', 200, 200), ('"0"', '"0"', 304, 412), ('"7"', '"0"', 412, 412)]:
             given = {"If-Match": match, "If-None-Match": none}
-            headers = {name: tags for name, tags in given.items() if tags is not None}
-            self.call("DELETE", node)
-            self.ok("PUT", node, "a")
-            statuses = [self.call(*request, headers=headers).status for request in [
-                ("GET", node), ("HEAD", node),
-                ("PUT", node + "?acl", {"acl": ["world:anyone:cdrwa"]}), ("DELETE", node)]]
-            self.call("POST", node)
-            statuses.append(self.call("PUT", node, "b", headers).status)
-            self.assertEqual(statuses, [read] * 2 + [written] * 3, headers)
-        same = {"If-None-Match": '"0"'}
-        self.assertEqual(self.call("GET", node, headers=same).headers["ETag"], '"0"')
+            statuses = []
+            for request in [("GET", node), ("HEAD", node), ("DELETE", node), ("PUT", node, "b"),
+                            ("PUT", node + "?acl", {"acl": ["world:anyone:cdrwa"]})]:
+                self.call("DELETE", node)
+                etag = self.ok("PUT", node, "a").headers["ETag"]
+                # In the table, "0" stands for the node's ETag.
+                headers = {name: tags.replace('"0"', etag) for name, tags in given.items()
+                           if tags is not None}
+                statuses.append(self.call(*request, headers=headers).status)
+            self.assertEqual(statuses, [read] * 2 + [written] * 3, given)
+        same = {"If-None-Match": etag}
+        self.assertEqual(self.call("GET", node, headers=same).headers["ETag"], etag)
         self.assertEqual(self.call("PUT", node + "/child", headers=same).status, 201)
         self.assertEqual(self.get(node + "?stat", same)["stat"]["children_count"], 1)
         for target in ("/v1/transactions", node + "/new"):
             self.assertEqual(self.call("POST", target, "create /x", {"If-Match": "*"}).status, 412)
 
-    def test_a_unique_etag_does_not_match_a_node_that_was_created_again(self):
+    def test_an_etag_does_not_match_a_node_that_was_created_again(self):
         node = NODES + "/reborn"
-        old = self.ok("PUT", node + "?unique_etag", "old").headers["ETag"]
+        old = self.ok("PUT", node, "old").headers["ETag"]
         self.assertEqual(self.call("GET", node, headers={"If-None-Match": old}).status, 304)
         self.ok("POST", "/v1/transactions", "rm /reborn\ncreate /reborn new")
         for method in ("PUT", "DELETE"):
             self.assertEqual(self.call(method, node, headers={"If-Match": old}).status, 412)
         read = self.ok("GET", node + "?unique_etag", headers={"If-None-Match": old})
         self.assertEqual(read.body, b"new")
+        self.assertEqual(self.get(node, {"If-None-Match": '"0"'}), b"new")
         self.assertIn("revision", self.ok("PUT", node, "", {"If-Match": read.headers["ETag"]}).json)
 
     def test_a_name_may_have_any_characters(self):
@@ -134,7 +138,9 @@ class Api(harness.TestCase):
                              (401, "UNAUTHENTICATED"))
         acl = {"acl": [*self.get(node + "?acl", ann)["acl"], "world:anyone:w"]}
         self.assertEqual(self.call("PUT", node + "?acl", acl, {**ann, "If-Match": "7"}).status, 412)
-        self.assertEqual(self.ok("PUT", node + "?acl", acl, ann).headers["ETag"], '"1"')
+        etag = self.ok("PUT", node + "?acl", acl, ann).headers["ETag"]
+        self.assertEqual(self.ok("GET", node + "?acl", headers=ann).headers["ETag"], etag)
+        self.ok("PUT", node, "with a version", {"If-Match": '"0"'})
         self.assertEqual(self.ok("PUT", node, "without the right to read").status, 200)
 
     def test_transactions(self):
@@ -151,6 +157,30 @@ class Api(harness.TestCase):
         self.assertEqual(failed.refusal, (404, "NO_NODE"))
         self.assertEqual(failed.json["metadata"]["failed_operation"], "1")
         self.assertEqual(self.get(NODES + "/txn"), b"\0\1")
+
+    def test_a_false_compare_without_an_else_branch_is_an_error(self):
+        unmet = self.call("POST", "/v1/transactions", {
+            "compares": [{"path": "/unmet", "subject": "EXISTS", "relation": "EQUAL", "number": 1}],
+            "then_operations": [{"create": {"path": "/unmet"}}]})
+        self.assertEqual(unmet.refusal, (412, "COMPARE_FAILED"))
+
+    def test_pages_of_children_are_of_one_revision(self):
+        self.ok("POST", "/v1/transactions", "create /renamed/a -p\ncreate /renamed/b")
+        target = NODES + "/renamed?children&page_size=1"
+        token = self.get(target)["next_page_token"]
+        self.ok("POST", "/v1/transactions", "rm /renamed/b\ncreate /renamed/0")
+        self.assertEqual(self.get(f"{target}&page_token={token}")["entries"], [{"name": "b"}])
+
+    def test_a_watch_ends_when_a_node_is_hidden(self):
+        self.ok("PUT", NODES + "/hiding/child?parents")
+        events = self.events(NODES + "/hiding?watch&recursive")
+        self.ok("PUT", NODES + "/hiding/child?acl", {"acl": ["world:anyone:a"]})
+        self.ok("PUT", NODES + "/hiding", "later")
+        name, _, error = events.next()
+        self.assertEqual((name, error.get("reason")), ("end", "PERMISSION_DENIED"))
+        self.assertIsNone(events.next())
+        self.assertEqual(self.call("GET", NODES + "/hiding/child?watch").refusal,
+                         (403, "PERMISSION_DENIED"))
 
     def test_a_bad_transaction_names_its_fault(self):
         for body, fault in [
@@ -217,6 +247,15 @@ class Api(harness.TestCase):
         self.assertEqual(find("name=apple&data=red&limit=1"), (["Apple"], True))
         self.assertEqual(find("name=apple&limit=1"), (["Apple"], False))
         self.assertEqual(self.call("GET", "/v1/search/find?name=a&limit=1001").status, 400)
+
+    def test_search_unpacks_gzip_up_to_a_limit(self):
+        for name, size in (("at", 16 << 20), ("beyond", (16 << 20) + 1)):
+            self.ok("PUT", f"{NODES}/packed/{name}?parents", gzip.compress(b"end".rjust(size)))
+        self.ok("PUT", NODES + "/packed/damaged", gzip.compress(b"the END")[:-4])
+        found = self.get("/v1/search/packed?data=end")
+        self.assertEqual([match["path"] for match in found["matches"]],
+                         ["/packed/at", "/packed/damaged"])
+        self.assertEqual(found["partly_searched"], 1)
 
     def lock(self, path):
         """Starts a client that queues for the lock, and keeps it."""
@@ -352,6 +391,8 @@ class Failover(harness.TestCase):
         self.addCleanup(console.close)
         last = str(console.ok("PUT", NODES + "/n").json["revision"])
         server.pando("snapshot", "save", self.folder / "backup")
+        lost = [console.ok("PUT", NODES + target, body).headers["ETag"]
+                for target, body in (("/n", "lost"), ("/n?acl", {"acl": ["world:anyone:rwa"]}))]
         server.stop()
         again = self.server(data_dir=self.folder / "restored", ports=server.ports)
         again.pando("snapshot", "restore", self.folder / "backup", "--data-dir", again.data_dir)
@@ -360,6 +401,28 @@ class Failover(harness.TestCase):
         resumed = console.call("GET", NODES + "/n?watch",
                                headers={"Accept": "text/event-stream", "Last-Event-ID": last})
         self.assertEqual(resumed.refusal, (410, "COMPACTED"))
+        # The versions are the same as before the restore, and the ETags must not be.
+        writes = (("/n", "other"), ("/n?acl", {"acl": ["world:anyone:cdrwa"]}))
+        for etag, (target, body) in zip(lost, writes, strict=True):
+            console.ok("PUT", NODES + target, body)
+            self.assertEqual(console.call("PUT", NODES + target, body, {"If-Match": etag}).status, 412)
+
+    def test_without_a_leader_it_answers_only_about_the_servers(self):
+        ensemble = harness.Ensemble(self.folder)
+        self.addCleanup(ensemble.close)
+        leader = ensemble.start().leader()
+        console = Console(leader.environment(), "--timeout", "5s")
+        self.addCleanup(console.close)
+        ensemble.pando("create", "/n")
+        for follower in ensemble.followers():
+            follower.kill()
+        self.assertIn(console.call("GET", NODES + "/n").status, (503, 504))
+        harness.wait_until(lambda: console.call("GET", NODES + "/n").refusal == (503, "NO_LEADER"),
+                           "the loss of the lead")
+        for target in (NODES + "?children", "/v1/search?name=n", "/v1/sessions"):
+            self.assertEqual(console.call("GET", target).refusal, (503, "NO_LEADER"), target)
+        for target in ("/v1/status", "/v1/whoami", "/v1/heaviest"):
+            console.get(target)
 
     def test_without_a_server_it_says_so(self):
         server = self.server().start()

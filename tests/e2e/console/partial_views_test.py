@@ -43,7 +43,8 @@ class Views(harness.TestCase):
         self.ok("PUT", NODES + "/part/closed/open", "", ANN)
         for target in ("/v1/search/part?name=x", "/v1/locks/part"):
             self.assertEqual([self.get(target, who)["unreadable"] for who in (None, ANN)], [1, 0])
-        self.assertIn("left out: at least 1", self.pando("acl", "get", "-R", "/part").stderr)
+        self.assertIn("left out: at least 1",
+                      self.pando("acl", "get", "-R", "/part", check=False).stderr)
         self.assertEqual(self.pando("acl", "get", "-R", "/part/open").stderr, "")
 
     def test_quotas_of_a_closed_namespace_are_not_called_absent(self):

@@ -1,7 +1,8 @@
 // Signing in and out. Both load the page again, so that nothing of the caller before stays in it.
-import { allNamespaces, call, caller, credential, url } from "./api.js";
+import { allNamespaces, call, caller, credential, isUnanswered, url } from "./api.js";
 import { ask, field, h, muted } from "./dom.js";
 import { identity, visible } from "./format.js";
+import { sleep } from "./tasks.js";
 
 const UNVERIFIED =
   "The servers have no list of digest users, so they cannot refuse a wrong password. You are " +
@@ -70,7 +71,15 @@ async function hasPrivileges() {
 
 // To be called once `caller` is known.
 export async function checkAccount() {
-  if (credential() && !isVerified() && (await hasPrivileges().catch(() => false))) markVerified();
+  while (credential() && !isVerified()) {
+    try {
+      if (await hasPrivileges()) markVerified();
+      return;
+    } catch (error) {
+      if (!isUnanswered(error)) return;
+      await sleep(1000);
+    }
+  }
 }
 
 export function setUpAccount() {

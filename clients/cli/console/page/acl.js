@@ -2,19 +2,21 @@
 import { call, get, url, writeIf } from "./api.js";
 import { ask, button, checkbox, field, fill, h, muted, problem, table } from "./dom.js";
 import { identity, visible } from "./format.js";
-import { withTakeBack } from "./plan.js";
+import { NO_UNDO, withTakeBack } from "./plan.js";
 
 const PERMISSIONS = { r: "Read", w: "Write", c: "Create", d: "Delete", a: "Admin" };
 
-function edit(path, { acl, stat }, refresh) {
+function edit(path, { acl, stat, etag }, refresh) {
   const area = h("textarea.short", { spellcheck: "false" }, acl.join("\n"));
   const recursive = checkbox("Also for all nodes below");
+  const noUndo = checkbox(NO_UNDO);
   const submit = async () => {
     const lines = area.value.split("\n").map((line) => line.trim());
     const acl = lines.filter(Boolean);
     if (recursive.input.checked) {
-      const target = url("nodes", path, { acl: "", recursive: "", batches: "" });
-      const headers = { "If-Match": `"${stat.acl_version}-${stat.create_revision}"` };
+      const query = { acl: "", recursive: "", batches: "", no_undo: noUndo.input.checked };
+      const target = url("nodes", path, query);
+      const headers = { "If-Match": etag };
       await withTakeBack(call("PUT", target, { body: JSON.stringify({ acl }), headers }));
     } else {
       const set_acl = { path, acl, expected_acl_version: stat.acl_version };
@@ -26,6 +28,7 @@ function edit(path, { acl, stat }, refresh) {
     field("One SCHEME:ID:PERMISSIONS a line", area),
     muted("For example world:anyone:r, or auth::cdrwa for yourself."),
     recursive.element,
+    noUndo.element,
     muted("More than 10,000 nodes are changed in batches, which is not atomic."),
   ];
   ask({ title: `ACL of ${visible(path)}`, body, verb: "Save", submit });
@@ -47,6 +50,24 @@ function row(entry, namespace) {
   return [isMembers ? "Any member of the namespace" : h("span.path", {}, who), ...marks];
 }
 
+function aclTable(acl, namespace) {
+  const rows = acl.map((entry) => row(entry, namespace));
+  return table(["Identity", ...Object.values(PERMISSIONS)], rows);
+}
+
+// Returns the ACL before and after the change at `revision`.
+export async function aclChange(path, revision) {
+  const side = async (title, at) => {
+    const content = await get("nodes", path, { acl: "", revision: at }).then(
+      ({ acl }) => aclTable(acl),
+      (error) => (error.reason === "NO_NODE" ? muted("The node did not exist.") : problem(error)),
+    );
+    return h("section.stack.tight", { "aria-label": title }, h("strong", {}, title), content);
+  };
+  const sides = [side("ACL before", revision - 1), side("ACL after", revision)];
+  return h("div.stack", {}, await Promise.all(sides));
+}
+
 export function aclTab(path, refresh) {
   const element = h("div.stack");
   const show = async ({ access }) => {
@@ -58,10 +79,7 @@ export function aclTab(path, refresh) {
         element,
         h("div.bar", {}, about, h("span.spacer"), access.may_set_acl && change),
         access.namespace && gate(access.namespace),
-        table(
-          ["Identity", ...Object.values(PERMISSIONS)],
-          read.acl.map((entry) => row(entry, access.namespace)),
-        ),
+        aclTable(read.acl, access.namespace),
       );
     } catch (error) {
       fill(element, problem(error));

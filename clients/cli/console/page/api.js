@@ -5,8 +5,15 @@ import { encodePath } from "./format.js";
 // What /v1/whoami has said.
 export const caller = { identities: [], administrator: false, read_only: false, root: "" };
 
-// Has the event "stale" or "fresh" for each read that a server has answered.
+// Has the event "stale" when a read with which a view keeps itself up to date is overdue or has
+// found no server, and "fresh" when such a read has been answered.
 export const reads = new EventTarget();
+const REFRESHING_ROUTES = ["nodes", "queues", "sessions", "namespaces"];
+const OVERDUE_MS = 3000;
+
+// Returns true for the errors that say nothing about what was asked for.
+export const isUnanswered = (error) =>
+  ["NO_CONSOLE", "NO_SERVER", "NO_LEADER", "BEHIND", "TIMEOUT"].includes(error.reason);
 
 // Has the event "write" before each request that may change something.
 export const writes = new EventTarget();
@@ -40,9 +47,6 @@ export async function send(method, target, { as = credential(), headers = {}, ..
     const doubt = method === "GET" ? "" : "; the change may have been made";
     throw apiError("NO_CONSOLE", `check that \`pando console\` still runs${doubt}`);
   });
-  if (method === "GET" && (response.ok || response.status === 404)) {
-    reads.dispatchEvent(new Event(response.headers.has("Pando-Stale") ? "stale" : "fresh"));
-  }
   if (response.ok) return response;
   const error = await response.json().catch(() => ({}));
   const message = error.message ?? `the response has the HTTP status ${response.status}`;
@@ -50,10 +54,21 @@ export async function send(method, target, { as = credential(), headers = {}, ..
 }
 
 export async function call(method, target, options) {
-  return parse(await (await send(method, target, options)).text());
+  const response = await send(method, target, options);
+  const result = parse(await response.text());
+  return response.headers.has("ETag") ? { ...result, etag: response.headers.get("ETag") } : result;
 }
 
-export const get = async (route, path = "", query = {}) => call("GET", url(route, path, query));
+export async function get(route, path = "", query = {}) {
+  const read = call("GET", url(route, path, query));
+  if (!REFRESHING_ROUTES.includes(route)) return read;
+  const tell = (isStale) => reads.dispatchEvent(new Event(isStale ? "stale" : "fresh"));
+  const overdue = setTimeout(tell, OVERDUE_MS, true);
+  const isStale = await read.then(() => false, isUnanswered);
+  clearTimeout(overdue);
+  tell(isStale);
+  return read;
+}
 
 // Runs `operation` on the node at `path` if its `subject`, a revision, is still `number`, and
 // returns the result. A version alone would not do: it starts again when a node is created anew.
@@ -62,8 +77,11 @@ export async function writeIf(path, subject, number, operation) {
     compares: [{ path, subject, relation: "EQUAL", number }],
     then_operations: [operation],
   });
-  const { compared_true, results } = await call("POST", url("transactions", ""), { body });
-  if (compared_true) return results[0];
+  try {
+    return (await call("POST", url("transactions", ""), { body })).results[0];
+  } catch (error) {
+    if (error.reason !== "COMPARE_FAILED") throw error;
+  }
   const how =
     subject === "CREATE_REVISION" ? "been deleted, and perhaps created again," : "changed";
   throw apiError("BAD_VERSION", `the node has ${how} meanwhile`);
@@ -78,7 +96,8 @@ export async function allNamespaces(as) {
   return all;
 }
 
-// Yields the names of a watch's events. EventSource cannot send credentials in a header.
+// Yields the names of a watch's events, and throws the error with which the watch has ended.
+// EventSource cannot send credentials in a header.
 export async function* eventNames(targets, signal) {
   const response = await send("GET", url("watch", "", [...targets, ["without_data", ""]]), {
     signal,
@@ -87,11 +106,19 @@ export async function* eventNames(targets, signal) {
   let rest = "";
   try {
     for (let part = await reader.read(); !part.done; part = await reader.read()) {
-      const lines = (rest + part.value).split("\n");
-      rest = lines.pop();
-      yield* lines.filter((line) => line.startsWith("event: ")).map((line) => line.slice(7));
+      const events = (rest + part.value).split("\n\n");
+      rest = events.pop();
+      for (const event of events) {
+        const name = event.match(/^event: (.*)/m)?.[1];
+        if (name === "end") {
+          const { reason, message, metadata } = JSON.parse(event.split("\ndata: ")[1]);
+          throw apiError(reason, message, metadata);
+        }
+        if (name) yield name;
+      }
     }
   } finally {
     reader.cancel().catch(() => {});
   }
+  throw apiError("NO_CONSOLE", "the console has closed the watch");
 }

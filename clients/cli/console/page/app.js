@@ -4,14 +4,14 @@ import { caller, get, reads } from "./api.js";
 import { browseView } from "./browse.js";
 import { ask, fill, h } from "./dom.js";
 import { ensembleView } from "./ensemble.js";
-import { href } from "./format.js";
+import { href, navigate } from "./format.js";
 import { heaviestView } from "./heaviest.js";
 import { locksView } from "./locks.js";
 import { healthOf, Monitor } from "./monitor.js";
 import { namespacesView } from "./namespaces.js";
 import { searchView } from "./search.js";
 import { sessionsView } from "./sessions.js";
-import { isFinal } from "./tasks.js";
+import { isFinal, sleep } from "./tasks.js";
 
 const KEYS = [
   ["/", "Search, or go to a path"],
@@ -39,6 +39,8 @@ const VIEWS = {
   namespaces: namespacesView,
   ensemble: (_, signal) => ensembleView(monitor, signal),
 };
+// These views make none of the reads that tell whether the page is up to date.
+const VIEWS_WITHOUT_READS = ["search", "load", "ensemble"];
 let shown;
 
 function currentRoute() {
@@ -68,6 +70,33 @@ function showRoute() {
   shown = { name: route.name, ending, ...VIEWS[route.name](route, ending.signal) };
   fill(document.querySelector("main"), shown.element);
   shown.focus?.focus();
+  showStaleness();
+}
+
+function showStaleness() {
+  byId("stale").hidden = !monitor.isAlarmed || VIEWS_WITHOUT_READS.includes(shown?.name);
+}
+
+// Finds out who the user is. Returns false if that has to be asked again.
+async function identify() {
+  try {
+    Object.assign(caller, await get("whoami"));
+  } catch (error) {
+    // The view says why.
+    return isFinal(error);
+  }
+  checkAccount();
+  byId("read-only").hidden = !caller.read_only;
+  return true;
+}
+
+// Asks until a server answers. Then makes the view anew, because it was made for a stranger.
+async function identifyLater() {
+  do await sleep(1000);
+  while (!(await identify()));
+  shown.ending.abort();
+  shown = undefined;
+  showRoute();
 }
 
 function toggleTheme() {
@@ -101,7 +130,7 @@ function onKey(event) {
 function onFind(event) {
   event.preventDefault();
   const text = event.target[0].value.trim();
-  location.hash = text.startsWith("/") ? href("tree", text) : href("search", "/", { name: text });
+  navigate(text.startsWith("/") ? href("tree", text) : href("search", "/", { name: text }));
   event.target.reset();
   shown.focus?.focus();
 }
@@ -118,16 +147,13 @@ setUpAccount();
 for (const name of ["stale", "fresh"]) {
   reads.addEventListener(name, () => {
     monitor.isAlarmed = name === "stale";
-    byId("stale").hidden = name === "fresh";
+    showStaleness();
   });
 }
 byId("theme").addEventListener("click", toggleTheme);
 byId("help").addEventListener("click", showKeys);
 fill(document.querySelector("main"), h("p.empty", {}, "Connecting…"));
-// If this fails, the view says why.
-Object.assign(caller, await get("whoami").catch(() => ({})));
-checkAccount();
-byId("read-only").hidden = !caller.read_only;
+if (!(await identify())) identifyLater();
 byId("find").addEventListener("submit", onFind);
 addEventListener("keydown", onKey);
 addEventListener("hashchange", showRoute);

@@ -49,6 +49,13 @@ export function href(view, path = "/", query = {}) {
   return `#/${view}${path === "/" ? "" : encodePath(path)}${search}`;
 }
 
+// Shows the view at `address`. The browser would do nothing if that is the present address.
+export function navigate(address) {
+  const before = location.href;
+  location.hash = address;
+  if (location.href === before) dispatchEvent(new Event("hashchange"));
+}
+
 export const pathLink = (path, view = "tree") =>
   h("a.path", { href: href(view, path) }, visible(path));
 // ZooKeeper's clients log the id of their session in this form.

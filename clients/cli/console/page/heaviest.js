@@ -13,7 +13,8 @@ function ranking(title, loads, show) {
 }
 
 function rankings(all) {
-  const about = `Estimates for the last ten minutes, from ${count(all.servers.length, "server")}.`;
+  const servers = count(all.servers.length, "server");
+  const about = `The last ten minutes, from ${servers}. Each number is exact or a lower bound.`;
   return [
     heading("Load", about),
     ranking("Clients with most requests", all.clients_by_requests, visible),

@@ -1,4 +1,5 @@
 // The tab with a node's changes, as far as the change log has them, and the diff of each.
+import { aclChange } from "./acl.js";
 import { caller, get } from "./api.js";
 import { diff } from "./diff.js";
 import { badge, button, checkbox, empty, fill, h, muted, problem } from "./dom.js";
@@ -22,14 +23,18 @@ function authorOf({ author }) {
   return visible(parts.join(" · ")) || "anonymous, or the ensemble";
 }
 
-async function diffOf({ path, revision }) {
+async function diffOf({ path, revision, kind }) {
   const at = (when) =>
     get("nodes", path, { json: "", revision: when }).catch((error) => {
       if (error.reason !== "NO_NODE") throw error;
       return {};
     });
   try {
-    return await diff(...(await Promise.all([at(revision - 1), at(revision)])));
+    if (kind === "ACL_CHANGED") return await aclChange(path, revision);
+    // A transaction may have deleted the node and created it again.
+    const before = kind === "CREATED" ? {} : at(revision - 1);
+    const after = kind === "DELETED" ? {} : at(revision);
+    return await diff(...(await Promise.all([before, after])));
   } catch (error) {
     return problem(error);
   }
@@ -37,7 +42,9 @@ async function diffOf({ path, revision }) {
 
 function actions({ path, revision, kind, stat }, onDone) {
   if (caller.read_only || stat.ephemeral_owner) return null;
-  const restore = (label, to) => button(label, () => askToRestoreVersion(path, to, onDone));
+  const keepsAcl = kind !== "ACL_CHANGED";
+  const restore = (label, to) =>
+    button(label, () => askToRestoreVersion(path, { revision: to, keepsAcl }, onDone));
   const buttons =
     kind === "DELETED"
       ? button("Undo the deletion", () => askToRestoreDeleted(path, revision, onDone))
@@ -125,7 +132,20 @@ function changeList(path, recursive, onDone) {
     const part = recursive ? ` that you may see, as of ${clock(Date.now())}` : "";
     fill(about, muted(more.hidden ? shown + since : `The newest ${shown}`, part, "."));
   };
-  const update = coalesced(() => load().catch((error) => fill(about, problem(error))), 500);
+  // The change log may have dropped the next page while the user was reading. The list then starts
+  // anew.
+  const loadOrRestart = () =>
+    load().catch((error) => {
+      if (error.reason !== "COMPACTED") throw error;
+      newest = 0;
+      return load();
+    });
+  const showError = (error) =>
+    fill(
+      about,
+      problem(error, () => update()),
+    );
+  const update = coalesced(() => loadOrRestart().catch(showError), 500);
   return { element, update };
 }
 

@@ -7,16 +7,19 @@ import { isFinal, repeat, sleep } from "./tasks.js";
 const EVENTS_PER_SECOND_MAX = 500;
 // Of the URL. Proxies commonly accept 8 KiB.
 const TARGETS_BYTES_MAX = 7000;
+// A watch that works has an event at least every 10 s.
+const SILENCE_MS_MAX = 25_000;
 
 export class Live {
-  #targets = [];
+  #targets;
   #isPartial = false; // some targets did not fit, so the view is also read at intervals
   #running = new AbortController();
   #stopped;
   #onChange;
   #onState;
 
-  // `onState(true)`: changes are being reported.
+  // `onState` gets "live" while changes are being reported, "refused" if the user may not watch the
+  // targets or there are none, and "broken" while the watch is being started again.
   constructor(signal, onChange, onState) {
     this.#stopped = signal;
     this.#onChange = onChange;
@@ -42,7 +45,8 @@ export class Live {
 
   async #restart() {
     this.#running.abort();
-    if (document.hidden || this.#stopped.aborted || this.#targets.length === 0) return;
+    if (document.hidden || this.#stopped.aborted || !this.#targets) return;
+    if (this.#targets.length === 0) return this.#onState("refused");
     this.#running = new AbortController();
     const { signal } = this.#running;
     while (!signal.aborted) {
@@ -51,7 +55,7 @@ export class Live {
         await this.#listen(signal);
       } catch (error) {
         if (signal.aborted) return;
-        this.#onState(false);
+        this.#onState(isFinal(error) ? "refused" : "broken");
         this.#onChange();
         if (isFinal(error)) pauseMs = 10_000;
       }
@@ -62,9 +66,14 @@ export class Live {
   async #listen(signal) {
     let since = 0;
     let events = 0;
-    for await (const name of eventNames(this.#targets, signal)) {
+    const silence = new AbortController();
+    const expectEvent = () => setTimeout(() => silence.abort(), SILENCE_MS_MAX);
+    let timer = expectEvent();
+    for await (const name of eventNames(this.#targets, AbortSignal.any([signal, silence.signal]))) {
+      clearTimeout(timer);
+      timer = expectEvent();
       if (name === "progress") continue;
-      this.#onState(name !== "end");
+      this.#onState("live");
       this.#onChange();
       if (performance.now() - since > 1000) [since, events] = [performance.now(), 0];
       if (++events > EVENTS_PER_SECOND_MAX) return;

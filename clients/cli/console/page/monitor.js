@@ -56,7 +56,7 @@ export class Monitor extends EventTarget {
   samples = []; // { at, status } or { at, error }, the oldest first
   events = []; // { at, level, text }, the newest first
   isWatched = false; // it then asks more often
-  isAlarmed = false; // a read was stale, so it also does
+  isAlarmed = false; // a read got no answer, so it also does
   last; // the newest status, however old
 
   async run() {

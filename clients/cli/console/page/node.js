@@ -1,9 +1,10 @@
 // The panel of one node: its path, what can be done to it, and its tabs.
 import { markVerified } from "./account.js";
 import { aclTab } from "./acl.js";
-import { call, caller, get, url, writeIf } from "./api.js";
+import { call, caller, get, isUnanswered, url } from "./api.js";
 import { childrenTable } from "./children.js";
 import { dataTab, hasDraft } from "./data.js";
+import { askToDelete } from "./delete.js";
 import { ask, badge, button, checkbox, facts, field, fill, h, muted, problem } from "./dom.js";
 import {
   ancestorsOf,
@@ -19,7 +20,6 @@ import {
   visible,
 } from "./format.js";
 import { historyTab } from "./history.js";
-import { NO_UNDO, withTakeBack } from "./plan.js";
 import { isFinal } from "./tasks.js";
 import { askToExport, askToImport, askToMove } from "./transfer.js";
 import { askToRestoreDeleted } from "./undo.js";
@@ -67,39 +67,6 @@ function askToCreate(parent, name, refresh) {
   ask({ title: `New node in ${visible(parent)}`, body, verb: "Create", submit });
 }
 
-function askToDelete(path, { children_count, create_revision, version }, refresh) {
-  const below = `Also delete its ${count(children_count, "child", "children")} and all below them`;
-  const recursive = checkbox(below);
-  const noUndo = checkbox(NO_UNDO);
-  const submit = async () => {
-    if (recursive.input.checked) {
-      const query = { recursive: "", batches: "", no_undo: noUndo.input.checked };
-      const headers = { "If-Match": `"${version}-${create_revision}"` };
-      await withTakeBack(call("DELETE", url("nodes", path, query), { headers }));
-    } else {
-      const remove = { path, expected_version: version };
-      await writeIf(path, "CREATE_REVISION", create_revision, { delete: remove });
-    }
-    location.hash = href("tree", parentOf(path));
-    refresh();
-  };
-  const body = [
-    h(
-      "p",
-      {},
-      "The parent's history, or ",
-      h("code", {}, "pando undo"),
-      " with this path, brings back all but ephemeral nodes.",
-    ),
-    children_count > 0 && [
-      recursive.element,
-      noUndo.element,
-      muted("More than 10,000 nodes or 4 MiB are deleted in batches, which is not atomic."),
-    ],
-  ];
-  ask({ title: `Delete ${visible(path)}?`, body, verb: "Delete", kind: "danger", submit });
-}
-
 function crumbs(path) {
   const link = (one) => [
     h("a", { href: href("tree", one) }, visible(nameOf(one))),
@@ -134,7 +101,7 @@ export function nodePanel(path, wanted, refresh) {
   const about = h("p.summary.muted");
   const said = h("div");
   const add = button("New child", () => askToCreate(path, "", refresh), { key: "n" });
-  const remove = button("Delete", () => askToDelete(path, node.stat, refresh), { key: "d" });
+  const remove = button("Delete", () => askToDelete(path, node, refresh), { key: "d" });
   const move = button("Move", () => askToMove(path, refresh), { key: "m" });
   const save = button("Export", () => askToExport(path));
   const bring = button("Import", () => askToImport(path, refresh));
@@ -153,7 +120,9 @@ export function nodePanel(path, wanted, refresh) {
   };
   const show = (error) => {
     const isMissing = error?.reason === "NO_NODE";
-    if (isMissing || error?.reason === "PERMISSION_DENIED") node = null;
+    // The user may go on editing while no server answers.
+    const keepsDraft = error && isUnanswered(error) && current === "data" && hasDraft(path);
+    if (error && !keepsDraft) node = null;
     fill(about, node && summary(node));
     fill(said, isMissing ? missing() : error && problem(error, isFinal(error) && refresh));
     add.hidden = !node?.access.may_create || node.stat.ephemeral_owner !== 0;
@@ -169,10 +138,11 @@ export function nodePanel(path, wanted, refresh) {
     let error;
     try {
       // A change elsewhere in the tree is no reason to fetch a megabyte again.
-      const stat = node && (await get("nodes", path, { stat: "" })).stat;
+      const latest = node && (await get("nodes", path, { stat: "" }));
+      const stat = latest?.stat;
       const isSame = stat && stat.modify_revision === node.stat.modify_revision;
       const [read, access] = await Promise.all([
-        isSame ? { ...node, stat } : get("nodes", path, { json: "" }),
+        isSame ? { ...node, ...latest } : get("nodes", path, { json: "" }),
         isSame && stat.acl_version === node.stat.acl_version
           ? node.access
           : get("nodes", path, { access: "" }),

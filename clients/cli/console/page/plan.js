@@ -1,6 +1,6 @@
 // The dialog of a change to a subtree: it shows the plan first, and writes when that is confirmed.
 import { call, url, writes } from "./api.js";
-import { ask, badge, button, fill, h, muted } from "./dom.js";
+import { ask, badge, button, checkbox, fill, h, muted } from "./dom.js";
 import { count, number, visible } from "./format.js";
 
 const ACTIONS = { create: "good", delete: "bad", fail: "bad", replace: "warn" };
@@ -8,6 +8,9 @@ const ACTIONS = { create: "good", delete: "bad", fail: "bad", replace: "warn" };
 export const LEAVE_NAMESPACE =
   "Let nodes leave the protection of their namespace (--no-namespaces)";
 export const NO_UNDO = "Go on even if the history cannot take this back (--no-undo)";
+export const KEEP_ACLS = "Keep the present ACLs of the nodes that exist (--no-acls)";
+export const PARTIAL = "Skip the nodes that cannot be written (--partial)";
+const WIDEN = "Give the access that the warning describes";
 
 const warning = (text) => h("p.notice.warn", {}, visible(text));
 const writesOf = (plan) =>
@@ -80,6 +83,14 @@ function preview(plan) {
   ];
 }
 
+// The texts of a plan are those of the command line. Returns a note about the options that they
+// name and that the dialog's `labels` do not.
+function aboutOtherOptions({ warnings, failures }, labels) {
+  const named = new Set([...warnings, ...failures].join(" ").match(/(?<= )--[a-z-]+/g));
+  const others = [...named].filter((option) => !labels.includes(`(${option})`));
+  return others.length > 0 && muted(`Only the command line has ${others.join(", ")}.`);
+}
+
 // Returns the parameters with which a confirmation means the plan that was shown.
 function pinned(query, plan) {
   // Bringing back a deletion overwrites nothing, so other clients may go on writing.
@@ -107,8 +118,14 @@ export function askWithPlan({ title, verb, fields, route, path, request, isCompl
     const { query, body } = await request();
     const plan = await post({ query, body }, { dry_run: "" });
     if (edits !== before) return;
-    fill(shown, preview(plan));
+    fill(shown, preview(plan), aboutOtherOptions(plan, options.textContent));
     if (writesOf(plan) === 0 || (plan.failed > 0 && !query.partial)) return;
+    // A warning is easily overlooked, so the form cannot be sent until this box is ticked.
+    if (plan.widens_access) {
+      const widen = checkbox(WIDEN);
+      widen.input.required = true;
+      shown.append(widen.element);
+    }
     confirmable = { query: { ...query, ...pinned(query, plan) }, body, failed: plan.failed };
     // The preview has shown the warnings, so confirming it accepts them.
     if (plan.needs_force) confirmable.query.force = true;
@@ -122,8 +139,8 @@ export function askWithPlan({ title, verb, fields, route, path, request, isCompl
     fill(shown, failures.map(warning));
     return failed <= confirmed.failed;
   };
-  const body = [h("div.stack.tight", { oninput: forget }, fields), shown];
-  const confirm = ask({ title, body, verb: "Preview", submit });
+  const options = h("div.stack.tight", { oninput: forget }, fields);
+  const confirm = ask({ title, body: [options, shown], verb: "Preview", submit });
   // A double click on Preview must not confirm the plan.
   confirm.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
   if (isComplete) confirm.click();

@@ -1,12 +1,12 @@
 // The view that finds nodes by their name or data.
 import { get } from "./api.js";
 import { empty, field, h, heading, muted, table } from "./dom.js";
-import { count, href, leftOut, number, pathLink, size, time } from "./format.js";
+import { count, href, leftOut, navigate, number, pathLink, size, time } from "./format.js";
 import { polled } from "./tasks.js";
 
 const MATCHES_MAX = 500;
 
-function results({ matches, scanned, complete, unreadable }) {
+function results({ matches, scanned, complete, unreadable, partly_searched }) {
   const row = ({ path, stat }) => [
     pathLink(path),
     size(stat.data_length),
@@ -14,9 +14,11 @@ function results({ matches, scanned, complete, unreadable }) {
     time(stat.mtime_ms),
   ];
   const found = `${count(matches.length, "match", "matches")} in ${count(scanned, "node")}.`;
-  const rest = complete
-    ? leftOut(unreadable)
-    : " The search stopped there: narrow it to see the rest.";
+  const rest = [
+    complete ? leftOut(unreadable) : " The search stopped there: narrow it to see the rest.",
+    partly_searched > 0 &&
+      ` Only the start of the text was searched in ${count(partly_searched, "gzipped node")}.`,
+  ];
   if (matches.length === 0) return empty(found, rest);
   return [muted(found, rest), table(["Path", "#Data", "#Children", "Modified"], matches.map(row))];
 }
@@ -27,7 +29,7 @@ export function searchView({ path, query }, signal) {
   const onsubmit = (event) => {
     event.preventDefault();
     const [name, data, below] = inputs.map((input) => input.value);
-    location.hash = href("search", `/${below.replace(/^\/|\/$/g, "")}`, { name, data });
+    navigate(href("search", `/${below.replace(/^\/|\/$/g, "")}`, { name, data }));
   };
   const form = h(
     "form.bar.fields",

@@ -1,6 +1,6 @@
 // The views of all sessions, and of one.
-import { call, caller, get, url } from "./api.js";
-import { ask, button, empty, facts, h, heading, muted, table } from "./dom.js";
+import { apiError, call, caller, get, url } from "./api.js";
+import { ask, button, empty, facts, fill, h, heading, muted, table } from "./dom.js";
 import {
   count,
   href,
@@ -47,13 +47,24 @@ function list({ sessions, has_more }, after) {
 }
 
 function askToEnd({ session_id, ephemerals_count }) {
+  const lost = h("p");
+  let told;
+  const tell = (ephemerals) => {
+    told = ephemerals;
+    fill(lost, `Its client loses its locks and ${count(ephemerals, "ephemeral node")}.`);
+  };
   const submit = async () => {
+    const { session } = await get("sessions", `/${session_id}`);
+    if (session.ephemerals_count > told) {
+      tell(session.ephemerals_count);
+      throw apiError("CONFLICT", "the session has got more nodes meanwhile; confirm again");
+    }
     await call("DELETE", url("sessions", `/${session_id}`));
     location.hash = href("sessions");
   };
-  const lost = `Its client loses its locks and ${count(ephemerals_count, "ephemeral node")}.`;
+  tell(ephemerals_count);
   const title = `End session ${session_id}?`;
-  ask({ title, body: h("p", {}, lost), verb: "End session", kind: "danger", submit });
+  ask({ title, body: lost, verb: "End session", kind: "danger", submit });
 }
 
 function details({ session, ephemerals, places }) {

@@ -2,7 +2,7 @@
 import { send, url } from "./api.js";
 import { ask, checkbox, download, field, h, muted } from "./dom.js";
 import { fileNameOf, href, visible } from "./format.js";
-import { askWithPlan, LEAVE_NAMESPACE, NO_UNDO } from "./plan.js";
+import { askWithPlan, KEEP_ACLS, LEAVE_NAMESPACE, NO_UNDO, PARTIAL } from "./plan.js";
 
 export function askToMove(path, refresh) {
   const input = h("input", { value: path, required: true, spellcheck: "false" });
@@ -48,16 +48,21 @@ export function askToImport(path, onDone) {
   const remove = checkbox("Delete the nodes that the file does not have (--delete)");
   const leave = checkbox(LEAVE_NAMESPACE);
   const noUndo = checkbox(NO_UNDO);
+  const keep = checkbox(KEEP_ACLS);
+  const partial = checkbox(PARTIAL);
   const request = async () => ({
     query: {
       delete: remove.input.checked,
       no_namespaces: leave.input.checked,
+      keep_acls: keep.input.checked,
+      partial: partial.input.checked,
       no_undo: noUndo.input.checked,
     },
     body: await file.files[0].arrayBuffer(),
   });
   const about = muted(`The file's topmost node becomes ${visible(path)}.`);
-  const fields = [field("File", file), about, remove.element, leave.element, noUndo.element];
+  const boxes = [remove, keep, partial, leave, noUndo].map(({ element }) => element);
+  const fields = [field("File", file), about, boxes];
   askWithPlan({
     title: `Import into ${visible(path)}`,
     verb: "Import",
