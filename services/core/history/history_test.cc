@@ -4,6 +4,7 @@
 
 #include "gtest/gtest.h"
 #include "history/testing/history_fixture.h"
+#include "store/logged_batch.h"
 
 namespace pando::history {
 namespace {
@@ -50,14 +51,15 @@ TEST_F(HistoryTest, AReadThatFailsCanBeRepeated) {
   EXPECT_EQ(List({.path = "/a"}).entries.size(), 2u);
 }
 
-TEST_F(HistoryTest, ALargeDeletionKeepsTheOldestData) {
+TEST_F(HistoryTest, ADeletionBeyondHalfOfTheLogKeepsTheOldestData) {
   constexpr size_t kValueBytes = model::kValueBytesDefault;
   Create("/a", "older than the others");
   for (size_t i = 0; i <= model::kPreviousBytesMax / kValueBytes; ++i) {
     Create("/a/" + std::to_string(i), std::string(kValueBytes, 'x'));
   }
   Do(model::Delete{.path = "/a", .recursive = true});
-  for (const model::Change& change : batches_.back()->changes) {
+  const auto logged = store::LimitDeletedBytes(batches_.back(), log_->bytes_max() / 2);
+  for (const model::Change& change : logged->changes) {
     const bool is_among_newest = change.stat.modify_revision + 3 > change.revision;
     EXPECT_EQ(change.previous.has_value(), !is_among_newest) << change.path;
   }

@@ -19,6 +19,11 @@ using model::Error;
 using model::OperationResult;
 using model::Reason;
 
+// The changes of one command keep this much of the data that it deletes, which is half of the
+// default change log. They take the nodes over from the tree, so this needs no further memory.
+constexpr size_t kDeletedBytesMax = 128 * model::kMiB;
+static_assert(kDeletedBytesMax >= model::kValueBytesHardMax);
+
 }  // namespace
 
 Error Execution::Apply(const model::Delete& del, OperationResult* result) {
@@ -89,7 +94,7 @@ std::string_view Execution::EraseNode(std::string path, bool keeps_previous) {
   if (record.owner) has_deleted_ephemeral_ = true;
   AddChange(ChangeKind::kDeleted, std::move(path), node, record);
   NodeKeeper keeper = KeeperFor(record);
-  if (keeps_previous) changes_->back().previous = KeepPrevious(record, keeper);
+  if (keeps_previous) changes_->back().previous = KeepPrevious(record, keeper, kDeletedBytesMax);
   state_->EraseNode(changes_->back().path, std::move(keeper));
   return changes_->back().path;
 }
@@ -102,7 +107,7 @@ void Execution::DeleteNode(std::string path) {
 // client that has found a subtree small enough loses nothing if others add to it meanwhile.
 std::vector<bool> Execution::ChoosePreviousToKeep(const std::vector<std::string>& paths) const {
   const tree::Tree& tree = state_->tree();
-  size_t room = model::kPreviousBytesMax - std::min(previous_bytes_, model::kPreviousBytesMax);
+  size_t room = kDeletedBytesMax - std::min(previous_bytes_, kDeletedBytesMax);
   if (paths.size() == 1 || static_cast<size_t>(tree.UsageOf(paths.front()).bytes) <= room)
     return {};
   std::vector<std::tuple<model::Revision, size_t, size_t>> by_age;
@@ -114,9 +119,8 @@ std::vector<bool> Execution::ChoosePreviousToKeep(const std::vector<std::string>
   std::sort(by_age.begin(), by_age.end());
   std::vector<bool> keeps(paths.size());
   for (const auto& [revision, index, bytes] : by_age) {
-    // As in MayKeepPrevious, the first data of a command is kept whatever its size.
-    keeps[index] = bytes <= room || room == model::kPreviousBytesMax;
-    if (keeps[index]) room -= std::min(bytes, room);
+    keeps[index] = bytes <= room;
+    if (keeps[index]) room -= bytes;
   }
   return keeps;
 }

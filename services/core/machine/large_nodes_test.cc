@@ -56,18 +56,16 @@ TEST_F(LargeNodes, TransactionReadsALargeNodeOnlyAlone) {
   EXPECT_EQ(Transact({model::Get{"/small"}, model::Get{"/large"}}), Reason::kTooLarge);
 }
 
-TEST_F(LargeNodes, HistoryKeepsTheDataOfOneNodeOfAnySize) {
+TEST_F(LargeNodes, HistoryKeepsTheOldest128MiBThatACommandDeletes) {
   Upgrade();
-  for (const char* path : {"/a", "/b"})
-    Create(path, std::string(model::kPreviousBytesMax + 1, 'd'));
-  Create("/empty");
-  const Applied applied = Apply(
-      {.body = model::Transaction{.then_operations = {model::Delete{"/a"}, model::Delete{"/b"},
-                                                      model::Delete{"/empty"}}}});
-  ASSERT_EQ(applied.changes->changes.size(), 3u);
-  EXPECT_TRUE(applied.changes->changes[0].previous.has_value());
-  EXPECT_FALSE(applied.changes->changes[1].previous.has_value());
-  EXPECT_TRUE(applied.changes->changes[2].previous.has_value());
+  Create("/a");
+  for (int i = 0; i < 8; ++i) Create("/a/" + std::to_string(i), std::string(16 * model::kMiB, 'd'));
+  Create("/a/beyond", "d");
+  Create("/a/empty");
+  const Applied applied = Apply({.body = model::Delete{.path = "/a", .recursive = true}});
+  ASSERT_EQ(applied.changes->changes.size(), 11u);
+  for (const model::Change& change : applied.changes->changes)
+    EXPECT_EQ(change.previous.has_value(), change.path != "/a/beyond") << change.path;
 }
 
 TEST_F(LargeNodes, HistoryKeepsALargeNodeThatHasGotAChild) {

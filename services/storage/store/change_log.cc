@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "model/limits.h"
 #include "store/change_search.h"
+#include "store/logged_batch.h"
 
 namespace pando::store {
 namespace {
@@ -19,6 +20,9 @@ constexpr int64_t kSegmentsAim = 16;
 // A full log with a single share reserves a quarter of its size for the newest changes
 // (change_shares.h).
 constexpr uint64_t kNewestChangesDivisor = 4;
+// The result of a search stays in memory for the next page if it is this large, and for this long.
+constexpr size_t kLargeResultBytesMin = 8 * model::kMiB;
+constexpr int64_t kLargeResultMsMax = 5'000;
 
 uint64_t BytesOfSegments(const Segments& segments) {
   uint64_t bytes = 0;
@@ -189,12 +193,14 @@ absl::Status ChangeLog::Append(const std::vector<io::StoreWrite>& window) {
   // deferred, or did not fit on the disk.
   if (window.back().revision == last()) return absl::OkStatus();
   CHECK(window.back().revision > last());
-  return Extend([&](Segments* closed, Segment* newest) {
+  absl::Status appended = Extend([&](Segments* closed, Segment* newest) {
     PANDO_RETURN_IF_ERROR(AppendBlocks(window, closed, newest));
     // Trim leaves the newest segment alone, and on a full disk no further window may come.
     if (newest->bytes <= std::max(bytes_max(), segment_bytes())) return absl::OkStatus();
     return StartSegment(closed, newest);
   });
+  is_disk_full_ = absl::IsResourceExhausted(appended);
+  return appended;
 }
 
 absl::Status ChangeLog::Expire() {
@@ -229,12 +235,17 @@ absl::Status ChangeLog::AppendBlocks(const std::vector<io::StoreWrite>& window, 
   const size_t bytes_aim = std::min<size_t>(kChangeBlockBytesAim, segment_bytes());
   ChangeBatches batches;
   size_t bytes = 0;
+  const JobMarker marker(window);
   for (const io::StoreWrite& write : window) {
     if (write.changes == nullptr) continue;
     CHECK(write.changes->revision == write.revision);
     CHECK(write.revision > newest->summary.last);
-    bytes += write.changes->bytes();
-    batches.push_back(write.changes);
+    const size_t batch_bytes = write.changes->bytes();
+    bytes += batch_bytes;
+    batches.push_back(marker.Mark(write.changes));
+    // A deletion may take half of the log. On a full disk, it must not wait for room for its data.
+    if (batch_bytes > model::kPreviousBytesMax)
+      batches.back() = LimitDeletedBytes(batches.back(), is_disk_full_ ? 0 : bytes_max_ / 2);
     if (bytes < bytes_aim) continue;
     PANDO_RETURN_IF_ERROR(AppendBlock(write.revision, batches, closed, newest));
     batches.clear();
@@ -334,6 +345,7 @@ void ChangeLog::DeleteOldest(uint64_t bytes_max, model::Revision kept) {
   Segments gone;
   Segments rest;
   model::Revision expired;
+  ForgetUnusedResult();
   {
     const base::MutexLock lock(&mutex_);
     uint64_t total = BytesOfSegments(segments_);
@@ -403,10 +415,42 @@ ChangeLog::Found ChangeLog::Read(model::Revision from, size_t bytes_max) {
 
 ChangeLog::Found ChangeLog::Find(const Search& search) {
   CHECK(search.from <= search.through);
+  {
+    const base::MutexLock lock(&mutex_);
+    if (large_result_ && large_result_->Answers(search) && large_result_->found.kept == kept_) {
+      large_result_->used_at = options_.wall_clock();
+      return large_result_->found;
+    }
+  }
   size_t budget = model::kChangesReadBytesMax;
-  return Scan(search.from, [&](const Segment& segment, Found* found) {
+  Found result = Scan(search.from, [&](const Segment& segment, Found* found) {
     return SearchSegment(disk_, dir_, segment, search, &budget, found);
   });
+  size_t bytes = 0;
+  for (const auto& batch : result.batches) bytes += batch->bytes();
+  if (bytes < kLargeResultBytesMin) return result;
+  std::optional<LargeResult> large({.path = std::string(search.path),
+                                    .search = search,
+                                    .found = result,
+                                    .used_at = options_.wall_clock()});
+  large->search.path = {};
+  const base::MutexLock lock(&mutex_);
+  large_result_.swap(large);
+  return result;
+}
+
+bool ChangeLog::LargeResult::Answers(const Search& other) const {
+  return other.path == path && other.recursive == search.recursive && other.from == search.from &&
+         other.through == search.through && other.since == search.since &&
+         other.space == search.space;
+}
+
+void ChangeLog::ForgetUnusedResult() {
+  // The result is freed after the lock is released.
+  std::optional<LargeResult> unused;
+  const base::MutexLock lock(&mutex_);
+  if (large_result_ && options_.wall_clock().ms - large_result_->used_at.ms > kLargeResultMsMax)
+    unused.swap(large_result_);
 }
 
 ChangeLog::Found ChangeLog::Scan(model::Revision from, const ReadSegment& read) {
@@ -438,6 +482,7 @@ ChangeLog::Found ChangeLog::Scan(model::Revision from, const ReadSegment& read) 
     found.through = from - 1;
     found.batches.clear();
   }
+  for (auto& batch : found.batches) batch = WithoutMarks(batch);
   return found;
 }
 

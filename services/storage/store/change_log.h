@@ -111,6 +111,17 @@ class ChangeLog final : public io::ChangeSource {
   void DiscardDamaged(model::Revision through, const absl::Status& why) PANDO_EXCLUDES(mutex_);
 
  private:
+  // A revision is read as a whole, but a page of the history has only a part of a large one. Each
+  // further page repeats the search, and gets this result without reading it again.
+  struct LargeResult {
+    bool Answers(const Search& other) const;
+
+    std::string path;
+    Search search;  // without its path
+    Found found;
+    base::WallTime used_at;
+  };
+
   ChangeLog(io::Disk* disk, std::string dir, ChangeLogOptions options);
   uint64_t segment_bytes() const;
   // True if `created` is at least age_max / parts ago.
@@ -141,6 +152,7 @@ class ChangeLog final : public io::ChangeSource {
       PANDO_EXCLUDES(mutex_);
   absl::Status Evict(const Eviction& eviction) PANDO_EXCLUDES(mutex_);
   void DeleteFiles(const Segments& gone);
+  void ForgetUnusedResult() PANDO_EXCLUDES(mutex_);
 
   // Steps of Read and Find. Scan has `read` go through one segment after the other, from `from` on,
   // until it returns true.
@@ -159,12 +171,14 @@ class ChangeLog final : public io::ChangeSource {
   std::unique_ptr<io::File> file_;  // the newest segment, open for appending
   std::optional<model::Revision> lagging_tree_;
   bool must_repair_ = false;
+  bool is_disk_full_ = false;     // at the last Append
   bool eviction_failed_ = false;  // the last time
   uint64_t trimmed_segments_ = 0;
   uint64_t rewritten_bytes_ = 0;
 
   mutable base::Mutex mutex_;
   Segments segments_ PANDO_GUARDED_BY(mutex_);  // never empty
+  std::optional<LargeResult> large_result_ PANDO_GUARDED_BY(mutex_);
   // Its `after` is above that of the first segment if later changes are damaged.
   std::shared_ptr<const model::KeptHistory> kept_ PANDO_GUARDED_BY(mutex_) =
       std::make_shared<model::KeptHistory>();
