@@ -1,14 +1,13 @@
-"""Tests that scripts for 0.3.0, which has no --no-undo, can still make deletions that are too large
-to be undone."""
+"""Tests that no command or route deletes or overwrites what the history cannot give back, unless it
+is told to."""
 
 import harness
 from harness.console import Console
-from harness.subtree_case import ANN, SubtreeCase
+from harness.subtree_case import ANN, REFUSED, SubtreeCase
 
-# Numbers of nodes with a megabyte each, whose deletion is too large for the history. The history
-# keeps up to 4 MiB of the data that one request deletes, and up to half of the change log for one
-# command.
-BEYOND_A_REQUEST, BEYOND_THE_LOG = 5, 9
+# The history keeps up to half of the change log for one command. This many nodes with a megabyte
+# each are more.
+BEYOND_THE_LOG = 9
 
 
 class LargeDeletions(SubtreeCase):
@@ -21,50 +20,89 @@ class LargeDeletions(SubtreeCase):
         self.dump = self.out("dump", self.top)
         self.large = f"{self.top}/large"
 
-    def fill(self, megabytes):
+    def fill(self):
         self.out("rm", "-rf", self.large, "--no-undo")
         self.client.create(self.large)
-        for index in range(megabytes):
+        for index in range(BEYOND_THE_LOG):
             self.client.create(f"{self.large}/{index}", b"x" * 1_000_000)
 
-    def assert_deletes_and_warns(self, *words):
-        said = self.pandod.pando(*words, input=self.dump).stderr
-        self.assertIn("warning: this cannot be undone", said)
-        self.assertNotIn("to take this back", said)
-        self.assertEqual(self.client.children(self.top), [])
+    def state(self):
+        return self.out("dump", self.top, *ANN).splitlines()[1:]
 
-    def test_commands(self):
+    def assert_needs_no_undo(self, *words, **run):
+        before = self.state()
+        for flags in ((), ("--no-undo=false",)):
+            self.fails(REFUSED, "cannot be undone.*add --no-undo", *words, *flags, **run)
+            self.assertTrue(self.state() == before)
+        self.assertNotIn("undone", self.pandod.pando(*words, "--no-undo", **run).stderr)
+        self.assertTrue(self.state() != before)
+
+    def test_commands_that_delete(self):
         self.out("create", "/empty")
         self.out("snapshot", "save", self.folder / "backup")
         undo = ("undo", self.top, "--backup", self.folder / "backup", "--yes")
-        for megabytes, *words in ((BEYOND_A_REQUEST, "rm", "-r", "--atomic", self.large),
-                                  (BEYOND_A_REQUEST, *undo, "--atomic"),
-                                  (BEYOND_THE_LOG, "rm", "-r", self.large),
-                                  (BEYOND_THE_LOG, *undo),
-                                  (BEYOND_THE_LOG, "load", "-", "--delete"),
-                                  (BEYOND_THE_LOG, "cp", "-r", "--delete", "/empty", self.top)):
+        for words in (("rm", "-r", self.large), ("rm", "-r", "--atomic", self.large), undo,
+                      (*undo, "--atomic"), ("load", "-", "--delete"),
+                      ("cp", "-r", "--delete", "/empty", self.top)):
             with self.subTest(words=words):
-                self.fill(megabytes)
-                self.assert_deletes_and_warns(*words)
+                self.fill()
+                self.assert_needs_no_undo(*words, input=self.dump)
+
+    def test_a_transaction(self):
+        self.fill()
+        self.assert_needs_no_undo("txn", "-", input="".join(
+            f"rm -r {self.large}/{index}\n" for index in range(BEYOND_THE_LOG)))
+
+    def test_the_removal_of_a_namespace(self):
+        self.fill()
+        self.out("namespace", "create", self.large)
+        self.out("namespace", "grant", self.large, "world:anyone", "admin")
+        self.assert_needs_no_undo("namespace", "rm", "-r", self.large)
+
+    def test_commands_that_overwrite(self):
+        folder = self.folder / "files"
+        folder.mkdir()
+        for index in range(BEYOND_THE_LOG):
+            (folder / str(index)).write_text("new")
+        self.out("import", folder, "/small")
+        for words in (("import", folder, self.large), ("cp", "-r", "/small", self.large),
+                      ("load", "-", self.large), ("mv", "--no-acls", self.large, "/moved"),
+                      ("acl", "set", "-R", self.large, "world:anyone:cdra")):
+            with self.subTest(words=words):
+                self.fill()
+                self.assert_needs_no_undo(*words, input=self.out("dump", "/small"))
+
+    def test_commands_that_lose_nothing_need_no_flag(self):
+        self.fill()
+        self.out("export", self.large, self.folder / "files")
+        self.out("import", self.folder / "files", self.large)
+        self.out("mv", self.large, f"{self.top}/moved")
+        self.assertEqual(len(self.client.children(f"{self.top}/moved")), BEYOND_THE_LOG)
 
     def test_children_that_may_be_deleted_but_not_listed(self):
         self.out("create", "-p", f"{self.large}/parent/child")
         self.out("acl", "set", f"{self.large}/parent", "auth::ra", "world:anyone:d", *ANN)
-        self.assert_deletes_and_warns("rm", "-r", self.large)
+        self.assert_needs_no_undo("rm", "-r", self.large)
+
+    def test_nodes_that_may_be_deleted_but_not_read(self):
+        self.fill()
+        for index in range(BEYOND_THE_LOG):
+            self.out("acl", "set", f"{self.large}/{index}", "auth::ra", *ANN)
+        self.assert_needs_no_undo("rm", "-r", self.large)
 
     def test_routes(self):
         console = Console(self.pandod.environment(), "--timeout=60s")
         self.addCleanup(console.close)
         delete = f"/v1/nodes{self.large}?recursive"
-        for megabytes, method, target, body in (
-                (BEYOND_A_REQUEST, "DELETE", delete, None),
-                (BEYOND_THE_LOG, "DELETE", f"{delete}&batches", None),
-                (BEYOND_THE_LOG, "POST", f"/v1/dumps{self.top}?delete", self.dump)):
+        for method, target, body in (("DELETE", delete, None),
+                                     ("DELETE", f"{delete}&batches", None),
+                                     ("POST", f"/v1/dumps{self.top}?delete", self.dump)):
             with self.subTest(target=target):
-                self.fill(megabytes)
-                refused = console.call(method, f"{target}&no_undo=false", body)
-                self.assertIn("be undone", refused.json["message"])
-                self.assertEqual(console.ok(method, target, body).json["take_back"], "")
+                self.fill()
+                self.assertIn("be undone", console.call(method, target, body).json["message"])
+                self.assertEqual(len(self.client.children(self.large)), BEYOND_THE_LOG)
+                done = console.ok(method, f"{target}&no_undo", body)
+                self.assertEqual(done.json["take_back"], "")
                 self.assertEqual(self.client.children(self.top), [])
 
 

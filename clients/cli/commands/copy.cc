@@ -183,6 +183,7 @@ void AddPlanOptions(CLI::App* command, CopyOptions* options) {
              "Let nodes leave the protection of their namespace");
   command->add_flag("--no-acls", options->no_acls,
                     "New nodes are open to everyone, and existing ones keep their ACLs");
+  AddNoUndo(command, &options->on_loss);
 }
 
 void AddCopyOptions(CLI::App* command, CopyOptions* options) {
@@ -192,7 +193,6 @@ void AddCopyOptions(CLI::App* command, CopyOptions* options) {
       "Delete the nodes that only the target has, except ephemeral ones, and replace "
       "those of another kind");
   command->add_flag("-p,--preserve", options->preserve, "Copy versions and times, too");
-  AddNoUndo(command, &options->on_loss);
   AddConsent(command, "--force", Risk::kSurprise, options,
              "Go on even if it widens an ACL, or a dump lands under another root");
 }

@@ -100,11 +100,14 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
                       options.recursive ? "" : "; -r includes the nodes below it"));
   }
   const bool has_enough = options.newest > 0 && printer.count() == options.newest;
-  if (!has_enough && options.since.revision == 0 && start->time_ms != 0 &&
-      start->time_ms >= request.since_ms()) {
-    Note(absl::StrCat("the change log reaches back to revision ", start->revision, " (about ",
-                      TimeText(start->time_ms), "); earlier changes are not kept"));
-  }
+  if (has_enough || options.since.revision != 0 || start->time_ms == 0 ||
+      start->time_ms < request.since_ms())
+    return absl::OkStatus();
+  const std::string reach =
+      absl::StrCat("the change log reaches back to revision ", start->revision, " (about ",
+                   TimeText(start->time_ms), "); earlier changes are not kept");
+  if (options.since.time_ms != 0) return absl::FailedPreconditionError(reach + " (COMPACTED)");
+  Note(reach);
   return absl::OkStatus();
 }
 

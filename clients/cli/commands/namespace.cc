@@ -17,6 +17,7 @@
 #include "base/utf8.h"
 #include "cli/commands/command.h"
 #include "cli/commands/subtree_path.h"
+#include "cli/commands/take_back.h"
 #include "cli/copy/recursive_plan.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
@@ -64,6 +65,7 @@ struct NamespaceOptions {
   std::string role;
   bool recursive = false;
   bool keep_nodes = false;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
 };
 
 std::string RoleText(v1::NamespaceRole role) {
@@ -134,7 +136,7 @@ absl::Status NamespaceRm(const Globals& globals, const NamespaceOptions& options
       return absl::PermissionDeniedError(
           "only the ensemble's administrators remove a namespace (PERMISSION_DENIED)");
     }
-    PANDO_RETURN_IF_ERROR(EmptyNamespace(&connection, options.path));
+    PANDO_RETURN_IF_ERROR(EmptyNamespace(&connection, options.path, options.on_loss));
   }
   v1::DeleteNamespaceRequest request;
   request.set_path(options.path);
@@ -336,6 +338,7 @@ void AddNamespace(CommandLine* line) {
   rm->add_flag("--keep-nodes", options->keep_nodes,
                "Keep its nodes, which only their ACLs guard from then on")
       ->excludes(recursive);
+  AddNoUndo(rm, &options->on_loss);
   add_member(add("grant", "Give an identity a role, in place of its present one", NamespaceGrant),
              "write includes read; admin also grants, revokes and sets quotas")
       ->required();

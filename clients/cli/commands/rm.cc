@@ -20,7 +20,7 @@ struct RmOptions {
   bool force = false;
   bool recursive = false;
   bool atomic = false;
-  subtree::OnLoss on_loss = subtree::OnLoss::kWarn;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
   std::optional<int64_t> if_version;
 };
 

@@ -4,7 +4,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
-#include "cli/commands/confirmation.h"
 #include "cli/copy/consent.h"
 #include "cli/copy/copy.h"
 #include "cli/copy/report.h"
@@ -32,12 +31,11 @@ TypedOptions TypedGlobalOptions(const CLI::App& app) {
 
 void AddNoUndo(CLI::App* command, subtree::OnLoss* on_loss) {
   using subtree::OnLoss;
-  *on_loss = CanAskUser() ? OnLoss::kRefuse : OnLoss::kWarn;
+  *on_loss = OnLoss::kRefuse;
   command->add_flag_function(
       "--no-undo",
       [on_loss](int64_t count) { *on_loss = count > 0 ? OnLoss::kIgnore : OnLoss::kRefuse; },
-      "Go on even if the history cannot keep what is deleted or replaced. Without a terminal, only "
-      "--no-undo=false stops that");
+      "Go on even if the history cannot keep what is deleted or replaced");
 }
 
 void AddConsent(CLI::App* command, const std::string& name, Risk risk, CopyOptions* options,

@@ -18,7 +18,7 @@ namespace pando::cli {
 // Passwords are left out. REQUIRES: `app` has parsed.
 TypedOptions TypedGlobalOptions(const CLI::App& app);
 
-// Adds --no-undo. Without it, `on_loss` is kRefuse on a terminal and kWarn elsewhere.
+// Adds --no-undo. Without it, `on_loss` is kRefuse.
 void AddNoUndo(CLI::App* command, subtree::OnLoss* on_loss);
 // Adds the flag `name`, which accepts `risk`.
 void AddConsent(CLI::App* command, const std::string& name, Risk risk, CopyOptions* options,

@@ -91,6 +91,7 @@ absl::Status RunUndo(const Globals& globals, const UndoArguments& arguments) {
   Connection connection = globals.Connect();
   const Format format = globals.FormatOr(Format::kTable);
   UndoableCommand command(globals.typed, &connection, {paths.rbegin(), paths.rend()});
+  uint64_t kept = 0;
   for (const std::string& path : paths) {
     CopyPlan plan;
     PANDO_RETURN_IF_ERROR(MakeUndoPlan(&connection, WithoutTrailingSlash(path), arguments,
@@ -105,8 +106,16 @@ absl::Status RunUndo(const Globals& globals, const UndoArguments& arguments) {
       PANDO_RETURN_IF_ERROR(ConfirmUndo(&connection, &plan, format));
     PANDO_RETURN_IF_ERROR(command.Finish(&plan, arguments.dry_run, format));
     PANDO_RETURN_IF_ERROR(CheckCommandHasEnded(&connection, plan));
+    const absl::StatusOr<uint64_t> kept_here = arguments.dry_run
+                                                   ? plan.counts.kept - plan.kept_containers.size()
+                                                   : CountKeptNodes(&connection, plan);
+    if (!kept_here.ok()) return kept_here.status();
+    kept += *kept_here;
   }
-  return absl::OkStatus();
+  if (kept == 0) return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat(subtree::NodesText(kept), arguments.dry_run ? " would" : " could",
+                   " not be put back, because a client has written there since"));
 }
 
 }  // namespace
@@ -166,7 +175,7 @@ void AddUndo(CommandLine* line) {
       "commands. With --to or --backup, it also puts back data, ACLs and kinds, and deletes newer\n"
       "nodes. It is a new write: versions go on, and watchers see it. Exits with status 1 if it "
       "is\n"
-      "not confirmed. See docs/undo.md.");
+      "not confirmed, or if a node is not put back. See docs/undo.md.");
 }
 
 }  // namespace pando::cli

@@ -81,8 +81,7 @@ void AcceptConcerns(CopyPlan* plan) {
 
 std::string WhyPlanStops(const CopyPlan& plan) {
   const CopyOptions& options = plan.options;
-  if (!plan.loss.empty() && options.scope == CopyScope::kExact &&
-      options.on_loss == subtree::OnLoss::kRefuse)
+  if (plan.needs_no_undo())
     return "this cannot be undone: " + plan.loss + "; save a backup, and add --no-undo";
   if (plan.counts.failed > 0) {
     const std::string nodes = subtree::NodesText(plan.counts.failed);

@@ -79,7 +79,7 @@ absl::Status CheckPlace(const CopyPlan& plan, bool exists, const TargetAncestors
 
 // Finds out whether the history could take the plan back.
 absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
-  if (plan->counts.updated + plan->counts.deleted == 0 ||
+  if (plan->counts.updated + plan->counts.overwritten + plan->counts.deleted == 0 ||
       plan->options.on_loss == subtree::OnLoss::kIgnore)
     return absl::OkStatus();
   const CopyPlan::Size& size = plan->size;
@@ -90,11 +90,12 @@ absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
   if (plan->loss.empty() && plan->atomic() && !plan->is_undoable_at_once())
     plan->loss = "with --atomic, it replaces more data than the history keeps of one request";
   if (plan->loss.empty()) return absl::OkStatus();
-  // A move that keeps the ACLs needs the history only if it is interrupted: a complete move is
-  // taken back by moving the nodes again.
-  if (plan->purpose != CopyPurpose::kMove || plan->options.no_acls) {
-    plan->warnings.push_back("this cannot be undone: " + plan->loss);
-  } else if (!plan->atomic()) {
+  if (plan->needs_no_undo()) {
+    // A preview does not get as far as the refusal.
+    if (plan->options.list_steps)
+      plan->notes.push_back("this cannot be undone, so it needs --no-undo: " + plan->loss);
+  } else if (plan->purpose == CopyPurpose::kMove && !plan->atomic()) {
+    // Such a move loses no data, because it deletes the source only once the copy is complete.
     plan->warnings.push_back("if this is interrupted, it cannot be undone: " + plan->loss);
   }
   return absl::OkStatus();

@@ -47,6 +47,14 @@ bool CopyPlan::is_undoable_at_once() const {
          size.replaced_bytes <= subtree::kUndoableRequestBytesMax;
 }
 
+bool CopyPlan::needs_no_undo() const {
+  if (loss.empty() || options.on_loss == subtree::OnLoss::kIgnore) return false;
+  if (recursive) return true;
+  // A move that keeps the ACLs is taken back by moving the nodes again.
+  if (purpose == CopyPurpose::kMove) return options.no_acls;
+  return options.scope != CopyScope::kMissing && counts.overwritten + counts.deleted > 0;
+}
+
 bool CopyPlan::atomic() const {
   constexpr uint64_t kBytesMax = model::kCommandBytesMax / 4 * 3;
   // The remaining 128 KiB of the command are reserved for this client's identities.

@@ -46,7 +46,7 @@ struct CopyOptions {
 
   CopyScope scope = CopyScope::kMerge;
   std::set<Risk> accepted = {};
-  subtree::OnLoss on_loss = subtree::OnLoss::kWarn;
+  subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
   bool no_acls = false;     // new nodes are open, and existing ones keep their ACLs
   bool keeps_acls = false;  // Existing nodes keep their ACLs, and new ones get the source's.
   bool preserve = false;    // copies versions and times
@@ -77,6 +77,7 @@ struct CopyCounts {
   uint64_t created = 0;
   uint64_t updated = 0;
   uint64_t deleted = 0;
+  uint64_t overwritten = 0;  // the nodes that lose their data or their ACL to an update
   uint64_t unchanged = 0;
   uint64_t ephemeral = 0;  // left alone, because they belong to a session
   uint64_t failed = 0;
@@ -108,9 +109,10 @@ struct RecursiveChange {
 
   // Planning sets the following.
   bool is_planned = false;       // The plan has the writes for the descendants.
-  bool exceeds_history = false;  // The history would not keep what one request deletes.
+  bool exceeds_history = false;  // The deletion is too large for one request.
   absl::Status obstacle = {};    // why it cannot be done in batches
   ServerError refusal = {};      // the servers' error that the obstacle stands for, if any
+  uint64_t logged_bytes = 0;     // what it takes of the change log
 
   // Applying sets the following.
   v1::TransactResult result = {};  // of the request for the topmost node
@@ -140,6 +142,8 @@ struct CopyPlan {
   bool atomic() const;
   // True if the history would keep all that the plan replaces, even if it were one transaction.
   bool is_undoable_at_once() const;
+  // Returns true if the plan destroys data or ACLs that the history could not bring back.
+  bool needs_no_undo() const;
 
   CopyPurpose purpose = CopyPurpose::kCopy;
   CopyOptions options;
@@ -162,6 +166,10 @@ struct CopyPlan {
   std::string loss;
   std::vector<std::string> notes;  // how the request was understood, and what else it does
   std::vector<std::string> warnings;
+  // The nodes of counts.kept that differ only in that a client has created them again as
+  // containers. A write makes such a node persistent if it was created as the missing parent of
+  // another.
+  std::vector<std::string> kept_containers;
   std::string first_opened;  // "PATH: ACL -> ACL" of the first node in counts.opened
   // Each concern stops the plan unless its risk is accepted. `warnings` has the details.
   std::vector<std::pair<Risk, std::string>> concerns;

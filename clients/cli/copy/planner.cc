@@ -85,8 +85,9 @@ class Planner {
     std::optional<Node> target;
     std::string obstacle;
     bool removes = false;
-    bool is_kept = false;   // the node is left as another client has written it
-    bool replaces = false;  // it is in a subtree that is deleted and created anew
+    bool is_kept = false;        // the node is left as another client has written it
+    bool has_same_data = false;  // a file is written although its node has that data
+    bool replaces = false;       // it is in a subtree that is deleted and created anew
     // The following fields are read when the node's children are planned.
     const char* no_children = kNoParent;  // why it can have no new ones, or null
     uint32_t permissions = 0;
@@ -115,6 +116,7 @@ class Planner {
     }
     if (plan_.options.from_folder && source != nullptr && target != nullptr) {
       if (Absolute(visit.path) == "/") source->data = target->data;
+      visit.has_same_data = source->data == target->data;
       // A file is written even if its node has the same data, because watchers may wait for that.
       if (source->data && Absolute(visit.path) != "/") target->data.reset();
       if (source->data && target->unreadable && plan_.warnings.empty()) {
@@ -124,7 +126,10 @@ class Planner {
       // An unreadable or ephemeral node is planned as missing. The writer then finds that it
       // exists, and overwrites it with the file. A folder has no data, so it leaves such a node
       // alone.
-      if (source->data && (target->unreadable || target->is_ephemeral())) target = nullptr;
+      if (source->data && (target->unreadable || target->is_ephemeral())) {
+        if (target->unreadable) ++plan_.counts.overwritten;
+        target = nullptr;
+      }
     }
     const bool takes_back_acl = plan_.taken_back && source != nullptr && !source->unreadable &&
                                 target != nullptr && plan_.taken_back->IsAclToBeTakenBack(*target);
@@ -195,6 +200,9 @@ class Planner {
                                " was created again as a container; if `pando dump` still shows "
                                "that afterwards, it goes with its last child");
     }
+    if (!is_stricter && target.kind == model::NodeKind::kContainer &&
+        source->kind == model::NodeKind::kPersistent)
+      plan_.kept_containers.push_back(Absolute(visit->path));
     source->kind = target.kind;
     source->ttl_ms = target.ttl_ms;
   }
@@ -443,6 +451,9 @@ class Planner {
       if (node.write && node.write->sets_data) step->changes.emplace_back("data");
       if (node.last_acl || node.write->sets_acl) step->changes.emplace_back("acl");
       if (node.write && node.write->sets_stat) step->changes.emplace_back("stat");
+      const bool loses_data =
+          node.write && node.write->sets_data && old_bytes > 0 && !visit->has_same_data;
+      if (loses_data || node.last_acl || node.write->sets_acl) ++plan_.counts.overwritten;
     }
     if (node.obstacle.empty()) ++*count;
 
@@ -479,6 +490,7 @@ absl::Status PlanWrites(subtree::SortedTree* target, const TargetCaller& caller,
     plan->counts = {};
     plan->size = {};
     plan->failures.clear();
+    plan->kept_containers.clear();
     for (subtree::Spool* spool : {&plan->steps, &plan->writes, &plan->last_acls})
       *spool = subtree::Spool();
     const size_t known = irreplaceable.size();

@@ -78,11 +78,19 @@ absl::Status PlanQuotaTakeBack(Connection* connection, const subtree::ChangeSele
   };
   const std::string nodes = subtree::AbsolutePath(
       model::kQuotaPath, subtree::RelativePath("/", plan->source.origin.WholePath(plan->top)));
-  const absl::Status read = subtree::ForEachChange(&whole, selector.Request(nodes), take).status();
-  if (whole.refusal().reason.empty()) return read;
-  if (!read.ok())
-    plan->warnings.push_back(absl::StrCat("quotas stay as they are: ", read.message()));
-  return absl::OkStatus();
+  v1::ListChangesRequest request = selector.Request(nodes);
+  // A plan that brings back only deletions needs only those of the quotas.
+  request.set_allow_gaps(plan->options.scope == CopyScope::kMissing);
+  absl::Status read = subtree::ForEachChange(&whole, request, take).status();
+  if (read.ok() || whole.refusal().reason.empty()) return read;
+  const std::string reason = absl::StrCat("quotas stay as they are: ", read.message());
+  // A client that may not read the quotas cannot have moved them.
+  if (whole.refusal().reason == "PERMISSION_DENIED") {
+    plan->warnings.push_back(reason);
+    return absl::OkStatus();
+  }
+  plan->AddFailure(plan->top, reason);
+  return plan->AddStep({.path = plan->top, .action = "fail", .reason = reason});
 }
 
 absl::Status CreateNewQuotas(Connection* connection, CopyPlan* plan) {

@@ -10,6 +10,7 @@
 #include "base/check.h"
 #include "base/status.h"
 #include "cli/connection/pipeline.h"
+#include "cli/copy/consent.h"
 #include "cli/copy/node_plan.h"
 #include "cli/copy/plan_writer.h"
 #include "cli/copy/send_operation.h"
@@ -227,10 +228,13 @@ absl::Status ForecastDeletion(Connection* connection, const RecursivePlanner& pl
   RecursiveChange& change = *plan->recursive;
   const std::vector<std::string>& unreadable = planner.unreadable();
   std::string atomic_loss;
-  if (plan->writes.size() > 0 && planner.data_bytes() > subtree::kUndoableRequestBytesMax) {
+  // Batches are preferred above the lower limit, because the servers need less memory to log them.
+  const uint64_t request_bytes_max = plan->options.atomic_only ? subtree::kUndoableDeletionBytesMax
+                                                               : subtree::kUndoableRequestBytesMax;
+  if (plan->writes.size() > 0 && planner.data_bytes() > request_bytes_max) {
     atomic_loss =
         absl::StrCat("it has ", BytesText(planner.data_bytes()), " of data, and the history keeps ",
-                     BytesText(subtree::kUndoableRequestBytesMax), " of one request");
+                     BytesText(request_bytes_max), " of one request");
   }
   if (unreadable.empty() && atomic_loss.empty() && plan->loss.empty()) return absl::OkStatus();
   // If the server would refuse the whole deletion, the batches must not delete a part of it.
@@ -243,6 +247,16 @@ absl::Status ForecastDeletion(Connection* connection, const RecursivePlanner& pl
     if (!parent->empty()) {
       plan->loss = absl::StrCat("the ACL of ", *parent,
                                 " does not let you list its children, so their size is unknown");
+    } else if (plan->loss.empty()) {
+      const absl::StatusOr<std::string> at_worst = subtree::WhyHistoryCannotKeep(
+          connection, plan->top,
+          planner.logged_bytes() + unreadable.size() * model::kValueBytesDefault);
+      if (!at_worst.ok()) return at_worst.status();
+      if (!at_worst->empty()) {
+        plan->loss =
+            absl::StrCat("you may not read ", subtree::NodesText(unreadable.size()), ", such as ",
+                         unreadable.front(), ", whose data may be more than the history keeps");
+      }
     }
   }
   change.exceeds_history = plan->loss.empty() && !atomic_loss.empty();
@@ -259,12 +273,9 @@ absl::Status ForecastTakeBack(Connection* connection, const RecursivePlanner& pl
   plan->loss = *std::move(loss);
   const bool deletes = plan->recursive->deletes();
   if (deletes) PANDO_RETURN_IF_ERROR(ForecastDeletion(connection, planner, plan));
-  if (!plan->loss.empty()) {
-    // A deletion that is refused for this loss needs no warning, because CheckConsent reports it.
-    if (!deletes || plan->options.on_loss != subtree::OnLoss::kRefuse)
-      plan->warnings.push_back(
-          absl::StrCat("this cannot be undone: ", plan->top, ": ", plan->loss));
-  } else if (deletes && !planner.unreadable().empty()) {
+  plan->recursive->logged_bytes = planner.logged_bytes();
+  if (!plan->loss.empty()) return absl::OkStatus();
+  if (deletes && !planner.unreadable().empty()) {
     plan->warnings.push_back("only a client that may read " + planner.unreadable().front() +
                              " can bring it back");
   } else if (deletes && !planner.hidden_hashes().empty()) {
@@ -364,13 +375,45 @@ absl::Status DeleteInBatches(Connection* connection, CopyPlan* plan) {
       absl::StrCat("other clients keep creating nodes below ", plan->top, "; stop them first"));
 }
 
-// Succeeds if the subtree does not exist.
-absl::Status DeleteForGood(Connection* connection, const std::string& top, bool keeps_top) {
-  // The node is read first, because the parent's ACL may refuse a deletion even of a missing node.
-  if (const auto node = GetIfThere(connection, top); !node.ok() || !*node) return node.status();
-  RecursiveChange change{.operation = {}, .keeps_top = keeps_top};
+RecursiveChange DeletionOfSubtree(const std::string& top) {
+  RecursiveChange change;
   change.operation.mutable_delete_()->set_path(top);
   change.operation.mutable_delete_()->set_recursive(true);
+  return change;
+}
+
+// Fails unless the history can keep the deletion of all these subtrees, in one request if
+// `at_once`. A subtree whose deletion the servers would refuse is skipped, because that deletes
+// nothing.
+absl::Status CheckSubtreesCanComeBack(Connection* connection, const std::vector<std::string>& tops,
+                                      bool at_once) {
+  uint64_t logged_bytes = 0;
+  for (const std::string& top : tops) {
+    CopyPlan plan;
+    absl::Status planned = PlanRecursiveChange(
+        connection, DeletionOfSubtree(top), {.show_progress = true, .atomic_only = at_once}, &plan);
+    if (!planned.ok() && connection->refusal().reason.empty()) return planned;
+    if (!planned.ok()) continue;
+    logged_bytes += plan.recursive->logged_bytes;
+    if (plan.loss.empty()) {
+      absl::StatusOr<std::string> loss =
+          subtree::WhyHistoryCannotKeep(connection, top, logged_bytes);
+      if (!loss.ok()) return loss.status();
+      plan.loss = *std::move(loss);
+    }
+    if (plan.loss.empty() && at_once && logged_bytes > subtree::kUndoableDeletionBytesMax)
+      plan.loss = "it deletes more data than the history keeps of one request";
+    PANDO_RETURN_IF_ERROR(CheckConsent(plan));
+  }
+  return absl::OkStatus();
+}
+
+// Succeeds if the subtree does not exist.
+absl::Status DeleteIfThere(Connection* connection, const std::string& top, bool keeps_top) {
+  // The node is read first, because the parent's ACL may refuse a deletion even of a missing node.
+  if (const auto node = GetIfThere(connection, top); !node.ok() || !*node) return node.status();
+  RecursiveChange change = DeletionOfSubtree(top);
+  change.keeps_top = keeps_top;
   CopyPlan plan;
   PANDO_RETURN_IF_ERROR(
       PlanRecursiveChange(connection, std::move(change),
@@ -409,11 +452,25 @@ absl::Status ApplyRecursiveChange(Connection* connection, CopyPlan* plan) {
                             " (at least ", change.batched, " nodes)"));
 }
 
-absl::Status EmptyNamespace(Connection* connection, const std::string& top) {
+absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest& request) {
+  for (const auto* branch : {&request.then_operations(), &request.else_operations()}) {
+    std::vector<std::string> tops;
+    for (const v1::TransactOperation& operation : *branch) {
+      if (operation.delete_().recursive()) tops.push_back(operation.delete_().path());
+    }
+    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, tops, /*at_once=*/true));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status EmptyNamespace(Connection* connection, const std::string& top,
+                            subtree::OnLoss on_loss) {
+  if (on_loss != subtree::OnLoss::kIgnore)
+    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, {top}, /*at_once=*/false));
   // The quotas are deleted first, because that needs a higher role than deleting the nodes. A
   // caller without that role then fails before any data is lost.
-  PANDO_RETURN_IF_ERROR(DeleteForGood(connection, model::kQuotaPath + top, /*keeps_top=*/false));
-  return DeleteForGood(connection, top, /*keeps_top=*/true);
+  PANDO_RETURN_IF_ERROR(DeleteIfThere(connection, model::kQuotaPath + top, /*keeps_top=*/false));
+  return DeleteIfThere(connection, top, /*keeps_top=*/true);
 }
 
 }  // namespace pando::cli

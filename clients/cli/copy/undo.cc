@@ -35,13 +35,32 @@ void WarnOfKeptNodes(const char* what_happened, int64_t revision, CopyPlan* plan
       "; --to ", revision, " puts the whole subtree back as it was, and deletes newer nodes"));
 }
 
+// A gap in the history counts like nodes that cannot be put back. So it stops the plan unless its
+// user accepts a partial undo, and the undo fails even then.
+absl::Status AddGap(const std::string& path, uint64_t nodes, const std::string& what_it_lacks,
+                    CopyPlan* plan) {
+  const std::string reason = "the history lacks " + what_it_lacks + "; use --backup (COMPACTED)";
+  plan->AddFailure(path, reason);
+  plan->counts.failed += nodes - 1;
+  return plan->AddStep({.path = path, .action = "fail", .reason = reason});
+}
+
 absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion& deletion,
                              CopyPlan* plan) {
   plan->options.scope = CopyScope::kMissing;
+  std::vector<subtree::DeletionGap> gaps;
   PANDO_RETURN_IF_ERROR(subtree::ReadDeletedNodes(connection, plan->top, !plan->options.only_top,
                                                   deletion, SourceReadOptions(plan->options),
-                                                  &plan->source));
+                                                  &plan->source, &gaps));
   PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
+  for (const auto& [parent, children] : gaps) {
+    PANDO_RETURN_IF_ERROR(
+        AddGap(parent, children,
+               absl::StrCat(children,
+                            " of its deleted children, which belong to "
+                            "this deletion unless they were ephemeral or had gone before"),
+               plan));
+  }
   WarnOfKeptNodes("created again with other contents", deletion.after, plan);
   return absl::OkStatus();
 }
@@ -111,25 +130,23 @@ std::vector<std::string> ListCandidates(subtree::UndoCandidates found, const Cop
 absl::Status PlanToTakeBackDeletions(Connection* connection,
                                      const subtree::ChangeSelector& selector,
                                      subtree::CommandChanges changes, CopyPlan* plan) {
-  if (!changes.HasDeleted("")) {
+  bool may_lack_writes = false;
+  if (!changes.HasDeleted("") && !changes.is_of_rm) {
     v1::ListChangesRequest without_gaps = selector.Request(plan->top);
     without_gaps.set_page_size(1);
     absl::Status read = subtree::ForEachChange(connection, without_gaps, [](const auto&) {
                           return false;
                         }).status();
     if (!read.ok() && connection->refusal().reason != "COMPACTED") return read;
-    if (!read.ok()) {
-      plan->warnings.emplace_back(
-          "only the command's deletions are taken back; if it has written more, the history has "
-          "lost that");
-      plan->concerns.emplace_back(Risk::kSurprise, "it may take back only a part");
-    }
+    may_lack_writes = !read.ok();
   }
   changes.last_changes.clear();
   v1::Author author;
   author.set_session_id(selector.session);
-  return PlanToBringBack(
-      connection, {selector.first - 1, changes.last_revision, {subtree::AuthorKey(author)}}, plan);
+  PANDO_RETURN_IF_ERROR(PlanToBringBack(
+      connection, {selector.first - 1, changes.last_revision, {subtree::AuthorKey(author)}}, plan));
+  if (!may_lack_writes) return absl::OkStatus();
+  return AddGap(plan->top, 1, "whatever the command has written besides its deletions", plan);
 }
 
 absl::Status PlanToTakeBackWrites(Connection* connection, const subtree::ChangeSelector& selector,
@@ -198,11 +215,6 @@ absl::Status PlanUndoOfDeletion(Connection* connection, const std::string& top,
     plan->concerns.emplace_back(Risk::kSurprise, concern);
   }
   const subtree::PastDeletion& deletion = found->deletions.front();
-  if (deletion.may_be_cut_off && !options.Accepts(Risk::kPartial)) {
-    return absl::FailedPreconditionError(
-        "the last deletion may have begun before the history does; use --backup, or --partial for "
-        "the nodes that the history has (COMPACTED)");
-  }
   const int64_t first = deletion.after + 1;
   plan->notes.push_back(absl::StrCat(
       "the last deletion began at ", PreciseTimeText(deletion.first_time_ms), " with revision ",
@@ -237,11 +249,12 @@ absl::Status PlanTakeBack(Connection* connection, const std::string& top,
   plan->command_may_run = selector.session != 0 && !changes->HasDeleted("");
   if (changes->last_changes.empty())
     plan->notes.push_back("the history has no such changes at or below " + top);
+  const bool is_of_rm = selector.session != 0 && changes->is_of_rm;
   PANDO_RETURN_IF_ERROR(
       selector.session != 0 && changes->last_revision != 0 && changes->only_deletes
           ? PlanToTakeBackDeletions(connection, selector, *std::move(changes), plan)
           : PlanToTakeBackWrites(connection, selector, *std::move(changes), plan));
-  return PlanQuotaTakeBack(connection, selector, plan);
+  return is_of_rm ? absl::OkStatus() : PlanQuotaTakeBack(connection, selector, plan);
 }
 
 absl::Status JudgeUseOfCopy(Connection* connection, const std::string& copy, CopyPlan* plan) {
@@ -257,6 +270,21 @@ absl::Status JudgeUseOfCopy(Connection* connection, const std::string& copy, Cop
   };
   return base::Annotate(subtree::ForEachChange(connection, selector.Request(copy), take).status(),
                         "nothing was written; `pando mv` moves the nodes back without the history");
+}
+
+absl::StatusOr<uint64_t> CountKeptNodes(Connection* connection, const CopyPlan& plan) {
+  uint64_t kept = plan.counts.kept;
+  for (const std::string& path : plan.kept_containers) {
+    subtree::SortedTree now;
+    const absl::Status read = subtree::ReadTree(
+        connection, path, {.depth_max = 1, .may_be_missing = true, .show_progress = false}, &now);
+    if (!read.ok() && connection->refusal().reason.empty()) return read;
+    PANDO_RETURN_IF_ERROR(subtree::ForEachNode(&now, [&kept](const subtree::Node& node) {
+      if (node.path.empty() && node.kind == model::NodeKind::kPersistent) --kept;
+      return absl::OkStatus();
+    }));
+  }
+  return kept;
 }
 
 absl::Status CheckCommandHasEnded(Connection* connection, const CopyPlan& plan) {

@@ -45,6 +45,8 @@ absl::Status PlanRollback(Connection* connection, subtree::CommandChanges change
 // Adds a concern if `plan` takes back a finished move to the path `copy`, and other clients have
 // written at or below `copy` since.
 absl::Status JudgeUseOfCopy(Connection* connection, const std::string& copy, CopyPlan* plan);
+// Returns how many nodes are still as a client has written them, after `plan` has been applied.
+absl::StatusOr<uint64_t> CountKeptNodes(Connection* connection, const CopyPlan& plan);
 // Fails if the command that `plan` has taken back has written more since the plan was begun.
 absl::Status CheckCommandHasEnded(Connection* connection, const CopyPlan& plan);
 

@@ -123,6 +123,7 @@ absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const 
     if (std::exchange(changes.last_revision, change.revision) != change.revision)
       changes.authors.insert(AuthorKey(entry.author()));
     changes.only_deletes = changes.only_deletes && change.deletes;
+    changes.is_of_rm = IsCommand(entry.author()) && entry.author().name().starts_with("pando rm ");
     return true;
   };
   v1::ListChangesRequest request = selector.Request(top);

@@ -60,12 +60,13 @@ struct CommandChanges {
   int64_t last_revision = 0;
   std::set<std::string> authors;  // as by AuthorKey
   bool only_deletes = true;
+  bool is_of_rm = false;  // The author is `pando rm`, which does nothing but delete.
   // The path of a node that another client wrote after the command began, and that the command then
   // wrote too; or "".
   std::string contested;
 };
 
-// If the history has gaps, the result has all deletions, but may lack other changes.
+// If the history has gaps, the result has all deletions of a command, but may lack other changes.
 absl::StatusOr<CommandChanges> ReadCommandChanges(Connection* connection, const std::string& top,
                                                   const ChangeSelector& selector);
 

@@ -1,5 +1,6 @@
 #include "cli/subtree/history_reach.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <vector>

@@ -3,7 +3,6 @@
 #ifndef PANDO_CLIENTS_CLI_SUBTREE_HISTORY_REACH_H_
 #define PANDO_CLIENTS_CLI_SUBTREE_HISTORY_REACH_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -15,14 +14,14 @@
 namespace pando::cli::subtree {
 
 // Every server keeps this much of the data that one request replaces or deletes, and also a single
-// value of any size. The servers of release 0.3.0 keep 4 MiB.
-inline constexpr uint64_t kUndoableRequestBytesMax =
-    std::min(model::kPreviousBytesMax, 4 * model::kMiB);
+// value of any size.
+inline constexpr uint64_t kUndoableRequestBytesMax = model::kPreviousBytesMax;
+// Of the data that one request deletes, it keeps this much if that fits half of its change log.
+inline constexpr uint64_t kUndoableDeletionBytesMax = 128 * model::kMiB;
 
 // What a command does about a change that could not be undone from the history.
 enum class OnLoss {
-  kRefuse,  // It writes nothing. This is the default for people.
-  kWarn,    // It warns and goes on. This is the default for scripts, which may predate --no-undo.
+  kRefuse,  // It writes nothing. This is the default.
   kIgnore,  // It neither looks for a loss, nor works in batches to avoid one.
 };
 

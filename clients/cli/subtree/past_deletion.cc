@@ -12,6 +12,7 @@
 #include "cli/subtree/changes.h"
 #include "cli/subtree/command_session.h"
 #include "cli/subtree/counters.h"
+#include "cli/subtree/deletion_gaps.h"
 #include "cli/subtree/namespaces.h"
 #include "cli/subtree/past_tree.h"
 #include "cli/subtree/walk_entry.h"
@@ -22,8 +23,6 @@ namespace {
 
 // Requests of one session that follow each other this closely are one deletion.
 constexpr int64_t kDeletionPauseMsMax = 2'000;
-// A deletion that goes on to delete a node's parent may pause this long, as during a failover.
-constexpr int64_t kPauseBeforeParentMsMax = 60'000;
 
 bool IsDeletionOfLastingNode(const v1::HistoryEntry& entry) {
   return entry.event().kind() == v1::EVENT_KIND_DELETED &&
@@ -92,14 +91,6 @@ class DeletionFinder {
       return restorers_.contains(write.author().session_id());
     });
     if (found_.deletions.empty()) return std::move(found_);
-    PastDeletion& last = found_.deletions.front();
-    if (IsCommand(last.author)) {
-      last.may_be_cut_off =
-          IsBulkCommand(last.author) && last.author.session_id() + 1 < start.revision;
-    } else if (last.through > last.after + 1 || last.through == start.revision) {
-      last.may_be_cut_off = first_open_ == 0 && start.time_ms != 0 &&
-                            last.first_time_ms - start.time_ms <= kDeletionPauseMsMax;
-    }
     const auto is_restored = [](const PastDeletion& one) { return one.missing == 0; };
     found_.deletions.erase(
         std::remove_if(found_.deletions.begin() + 1, found_.deletions.end(), is_restored),
@@ -234,6 +225,7 @@ class DeletedNodesReader {
       : connection_(connection),
         top_(top),
         request_(RequestForDeletions(top, recursive)),
+        is_open_(deletion.through == 0),
         deletion_(std::move(deletion)) {}
 
   absl::Status Read(const ReadOptions& options, SortedTree* tree) {
@@ -253,6 +245,11 @@ class DeletedNodesReader {
     });
   }
 
+  // REQUIRES: Read has succeeded.
+  absl::StatusOr<std::vector<DeletionGap>> FindGaps() const {
+    return FindDeletionGaps(connection_, top_, deletion_, is_open_, known_);
+  }
+
  private:
   absl::Status ReadLaterChanges() {
     v1::ListChangesRequest request = request_;
@@ -262,6 +259,7 @@ class DeletedNodesReader {
       const std::string path = RelativePath(top_, event.path());
       if (!highest_.contains(path)) {
         if (!IsToComeBack(entry, path)) return true;
+        if (IsOfDeletion(entry)) known_.Add(entry);
         PANDO_RETURN_IF_ERROR(Add(entry, path));
       }
       Counters& highest = highest_[path];
@@ -273,11 +271,15 @@ class DeletedNodesReader {
     return ExplainCompacted(*connection_, ForEachChange(connection_, request, take).status());
   }
 
+  bool IsOfDeletion(const v1::HistoryEntry& entry) const {
+    const bool is_in_time = deletion_.through == 0 || entry.event().revision() <= deletion_.through;
+    return is_in_time && !IsExpiry(entry) && MayBeBy(entry, deletion_);
+  }
+
   bool IsToComeBack(const v1::HistoryEntry& entry, const std::string& path) const {
     if (!IsDeletionOfLastingNode(entry)) return false;
     if (connection_->options().root.empty() && IsSystemPath(entry.event().path())) return false;
-    const bool is_in_time = deletion_.through == 0 || entry.event().revision() <= deletion_.through;
-    if (is_in_time && !IsExpiry(entry) && MayBeBy(entry, deletion_)) return true;
+    if (IsOfDeletion(entry)) return true;
     const auto below = highest_.lower_bound(path + "/");
     return below != highest_.end() && IsBelow(below->first, path);
   }
@@ -326,7 +328,9 @@ class DeletedNodesReader {
   Connection* const connection_;
   const std::string top_;
   const v1::ListChangesRequest request_;
+  const bool is_open_;  // All that was deleted after a revision is wanted.
   PastDeletion deletion_;
+  KnownRequests known_;
   // The highest counters that each deleted path has had since, by its relative path.
   std::map<std::string, Counters> highest_;
   SortedTree found_;
@@ -361,8 +365,15 @@ absl::StatusOr<UndoCandidates> FindDeletions(Connection* connection, const std::
 
 absl::Status ReadDeletedNodes(Connection* connection, const std::string& top, bool recursive,
                               const PastDeletion& deletion, const ReadOptions& options,
-                              SortedTree* tree) {
-  return DeletedNodesReader(connection, top, recursive, deletion).Read(options, tree);
+                              SortedTree* tree, std::vector<DeletionGap>* gaps) {
+  DeletedNodesReader reader(connection, top, recursive, deletion);
+  PANDO_RETURN_IF_ERROR(reader.Read(options, tree));
+  // The gaps are looked for afterwards, so that they include what the log has dropped meanwhile.
+  if (!recursive) return absl::OkStatus();
+  absl::StatusOr<std::vector<DeletionGap>> found = reader.FindGaps();
+  if (!found.ok()) return found.status();
+  *gaps = *std::move(found);
+  return absl::OkStatus();
 }
 
 }  // namespace pando::cli::subtree

@@ -21,6 +21,9 @@
 
 namespace pando::cli::subtree {
 
+// A deletion that goes on to delete a node's parent may pause this long, as during a failover.
+inline constexpr int64_t kPauseBeforeParentMsMax = 60'000;
+
 struct PastDeletion {
   int64_t after = 0;  // its first request has a revision above this one
   // The revision of its last request. 0: it ends when the topmost node is deleted, if ever.
@@ -33,8 +36,12 @@ struct PastDeletion {
   int64_t last_time_ms = 0;
   uint64_t missing = 0;      // its nodes that neither its author nor a command has re-created
   std::string example = {};  // the missing node that was deleted last
-  // The history begins so shortly before the deletion that it may lack the first requests.
-  bool may_be_cut_off = false;
+};
+
+// The history lacks the deletions of some children of a node (deletion_gaps.h).
+struct DeletionGap {
+  std::string parent;
+  uint64_t children = 0;
 };
 
 // The changes that a user may mean who asks to undo a subtree without saying which change. Both
@@ -55,9 +62,10 @@ absl::StatusOr<UndoCandidates> FindDeletions(Connection* connection, const std::
 
 // Fills `tree` with the deleted nodes as they were when they were deleted, and with those of their
 // ancestors that were deleted later. No other node is included, so `tree` may lack its top node.
+// Sets `*gaps` to the places where the history may lack further nodes of the deletion.
 absl::Status ReadDeletedNodes(Connection* connection, const std::string& top, bool recursive,
                               const PastDeletion& deletion, const ReadOptions& options,
-                              SortedTree* tree);
+                              SortedTree* tree, std::vector<DeletionGap>* gaps);
 
 }  // namespace pando::cli::subtree
 

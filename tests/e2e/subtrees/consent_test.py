@@ -147,7 +147,7 @@ class Sessions(UndoCase):
         said = self.pandod.pando("acl", "set", "-R", self.top, "world:anyone:cdrwa").stderr
         self.run_all("set @/written later", "acl set @/protected world:anyone:ra", "rm @/replaced",
                      "create @/replaced")
-        self.take_back(said)
+        self.undo_keeping(*printed_command(said))
         acls = {name: self.out("acl", "get", self.top + name).strip()
                 for name in ("", "/written", "/held", "/protected", "/replaced")}
         self.assertEqual(acls, {"": "ip:127.0.0.1:cdrwa", "/written": "ip:127.0.0.1:cdrwa",

@@ -153,7 +153,9 @@ class History(OneServer):
         watcher = harness.Watcher(self.pandod, top, f"--from={revision}",
                                   f"--auth=digest:{user}", out=out)
         self.addCleanup(watcher.stop)
-        watcher.wait_for(last)
+        # The watch ends if it gets to the change that has hidden the key from this user.
+        harness.wait_until(lambda: watcher.last_revision() >= last
+                           or "PERMISSION_DENIED" in watcher.errors.read_text(), "the watch's end")
         watcher.stop()
         return [*shown, out.read_text()]
 
@@ -223,7 +225,9 @@ class Shares(OneServer):
         self.assert_refused("COMPACTED", "watch", "-r", "/ann", "--from", first)
         self.assert_refused("COMPACTED", "get", "/ann", "--revision", first)
         self.assertIn("the change log reaches back to revision",
-                      self.pando("history", "/ann", "--since", "1h").stderr)
+                      self.pando("history", "/ann").stderr)
+        self.assertEqual(self.pando("history", "/ann", "--since", "1h", check=False).returncode,
+                         REFUSED)
 
     def test_flood_leaves_another_namespace_its_history(self):
         self.make_namespace("/ann", ANN)

@@ -3,10 +3,11 @@
 import json
 import shlex
 
-from harness.subtree_case import SubtreeCase
+from harness.subtree_case import REFUSED, SubtreeCase
 
 # One more than the nodes whose state a transaction can check.
 TOO_MANY = [f"/{i}" for i in range(4097)]
+KEPT = "could not be put back, because a client has written there since"
 
 
 def printed_command(stderr):
@@ -33,6 +34,10 @@ class UndoCase(SubtreeCase):
     def undo(self, *words, path=""):
         lines = self.out("undo", self.top + path, *words, "--yes", "-o", "json")
         return json.loads(lines.splitlines()[-1])
+
+    def undo_keeping(self, *words):
+        """Runs an undo that leaves a node as a client has written it since."""
+        return self.fails(REFUSED, KEPT, *words, "--yes")
 
     def take_back(self, stderr, *words):
         self.out(*printed_command(stderr), "--yes", *words)

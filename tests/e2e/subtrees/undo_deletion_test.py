@@ -9,12 +9,12 @@ import subprocess
 import time
 
 import harness
+from harness import api
 from harness import zookeeper_client as zk
 from harness.subtree_case import ANN, REFUSED, USAGE
-from undo_case import TOO_MANY, UndoCase, printed_command
+from undo_case import KEPT, TOO_MANY, UndoCase, printed_command
 
 MEGABYTE = b"x" * 1_000_000
-GUARDED = "--no-undo=false"
 
 
 class LastDeletion(UndoCase):
@@ -33,12 +33,12 @@ class LastDeletion(UndoCase):
         shown = self.fails(REFUSED, "author is .*session(.|\n)*keeps 1 node(.|\n)*--yes\n",
                            "undo", top, "--force", input="")
         self.assertIn(f"keep    {top}/app: it has been created again", shown.stdout)
-        self.assertEqual(self.undo("--force")["created"], 3)
+        self.assertIn("3 created", self.undo_keeping("undo", top, "--force").stdout)
         self.assertEqual({path: node["data"] for path, node in self.nodes(top).items()},
                          {"": "", "/app": "anew", "/app/a": "/app/a", "/app/b": "last",
                           "/app/n-0000000002": None, "/app/new": None, "/other": "later"})
         self.assertEqual(self.out("create", "-s", f"{top}/app/n-")[-3:-1], "06")
-        self.assertEqual(self.undo("--force")["created"], 0)
+        self.assertIn("0 created", self.undo_keeping("undo", top, "--force").stdout)
 
     def test_children_come_back_to_a_parent_that_allows_only_deleting_them(self):
         self.create("/p", "/p/a", "/p/b", "/untouched")
@@ -88,19 +88,10 @@ class LastDeletion(UndoCase):
         self.assertTrue(select.select([undo.stdout], [], [], 60)[0])
         self.run_all("create -p @/7 theirs")
         said = undo.communicate(timeout=harness.DEADLINE_S)[1]
-        self.assertEqual(undo.returncode, 0, said)
+        self.assertEqual(undo.returncode, REFUSED, said)
+        self.assertIn(KEPT, said)
         nodes = self.nodes(self.top)
         self.assertEqual((len(nodes), nodes["/7"]["data"]), (len(TOO_MANY) + 1, "theirs"))
-
-    def test_data_beyond_one_request_is_found_in_its_write(self):
-        self.create()
-        client = self.session()[0]
-        for index in range(20):
-            client.create(f"{self.top}/{index}", MEGABYTE)
-        before = self.contents()
-        self.run_all("rm -r @ --no-undo")
-        self.undo()
-        self.assertEqual(self.contents(), before)
 
     def test_another_server_answers_for_a_repaired_one(self):
         ensemble = harness.Ensemble(self.folder, *self.FLAGS, "--wal-segment-bytes=64KiB",
@@ -144,7 +135,7 @@ class TakingBack(UndoCase):
                 shown = self.fails(REFUSED, "keeps 2 nodes(.|\n)*add --yes\n", *command, input="")
                 self.assertIn(f"keep    {self.top}/gone/1: it has been written", shown.stdout)
                 before = self.contents()
-                again = self.pandod.pando(*command, "--yes").stderr
+                again = self.undo_keeping(*command).stderr
                 self.assertEqual(
                     {path: node["data"] for path, node in self.nodes(self.top).items()},
                     {"": "", "/other": "later", "/new": "n", "/gone": "/gone", "/gone/1": "later",
@@ -158,7 +149,7 @@ class TakingBack(UndoCase):
         self.run_all("set @/a mine", "set @/b mine", "create -p @/extra/x e", "rm @/d")
         said = self.pandod.pando("load", "-", "--delete", input=dump).stderr
         self.run_all("set @/b later", "rm @/c")
-        self.take_back(said)
+        self.undo_keeping(*printed_command(said))
         self.assertEqual({path: node["data"] for path, node in self.nodes(self.top).items()},
                          {"": "", "/a": "mine", "/b": "later", "/extra": None, "/extra/x": "e"})
 
@@ -205,30 +196,55 @@ class NothingIsLost(UndoCase):
             client.create("/flood-", MEGABYTE, flags=zk.SEQUENTIAL)
         return self.contents()
 
-    def test_more_than_the_history_keeps_of_one_request_goes_in_many(self):
+    def test_a_large_change_goes_in_many_requests(self):
         self.create()
         dump, file = self.out("dump", self.top), self.folder / "backup"
         self.out("snapshot", "save", file)
         self.run_all("rm @")
         before = self.fill(6)
-        self.fails(REFUSED, "cannot be undone.*TOO_LARGE", "rm", "-r", self.top, "--atomic",
-                   GUARDED)
-        self.fails(REFUSED, "add --no-undo", "undo", self.top, "--backup", file, "-y", "--atomic",
-                   GUARDED)
+        self.fails(REFUSED, "add --no-undo", "undo", self.top, "--backup", file, "-y", "--atomic")
         for words in (("undo", self.top, "--backup", file, "-y"), ("rm", "-r", self.top),
                       ("load", "-", "--delete")):
             command = printed_command(self.pandod.pando(*words, input=dump).stderr)
             self.out(*command, "--yes")
             self.assertEqual(self.contents(), before)
 
-    def test_more_than_half_of_the_history_needs_a_flag_on_a_terminal(self):
+    @harness.smoke
+    def test_one_request_may_delete_half_of_the_history(self):
+        before = self.fill(8)
+        api.Caller(self.pandod.ports[0]).ask("TreeService/Delete", path=self.top, recursive=True)
+        self.undo()
+        self.assertEqual(self.contents(), before)
+        self.take_back(self.pandod.pando("rm", "-r", "--atomic", self.top).stderr)
+        self.assertEqual(self.contents(), before)
+
+    def test_a_larger_request_leaves_the_other_deletions_in_the_history(self):
+        self.fill(20)
+        self.run_all("create @-small kept", "rm @-small", "rm -r @ --no-undo")
+        self.fails(REFUSED, "the history lacks its data(.|\n)*16 nodes cannot be put back", "undo",
+                   self.top, "-y")
+        self.undo(path="-small")
+        self.assertEqual(self.out("get", f"{self.top}-small"), "kept")
+
+    def test_data_beyond_one_request_is_found_in_its_write(self):
+        self.pandod = self.server(*self.FLAGS).start()
+        self.create()
+        client = self.session()[0]
+        for index in range(9):
+            client.create(f"{self.top}/{index}", MEGABYTE)
+        before = self.contents()
+        self.run_all("rm -r @ --no-undo")
+        self.undo()
+        self.assertEqual(self.contents(), before)
+
+    def test_more_than_half_of_the_history_needs_a_flag(self):
         self.create()
         dump = self.out("dump", self.top)
         self.run_all("rm @")
         before = self.fill(9)
         for flags in ("-r", "-rf"):
-            self.fails(REFUSED, "cannot be undone.*--no-undo", "rm", flags, self.top, GUARDED)
-        self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", GUARDED, input=dump)
+            self.fails(REFUSED, "cannot be undone.*--no-undo", "rm", flags, self.top)
+        self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", input=dump)
         terminal, inner = pty.openpty()
         self.addCleanup(os.close, terminal)
         self.addCleanup(os.close, inner)
@@ -248,16 +264,17 @@ class NothingIsLost(UndoCase):
                  for index in range(600)]
         lines = [head, {"path": self.top, "data": None, "kind": "persistent"}, *nodes,
                  {"end": True, "nodes": len(nodes) + 1}]
-        self.out("load", "-", input="".join(json.dumps(line) + "\n" for line in lines))
-        self.fails(REFUSED, "cannot be undone.*--no-undo", "rm", "-r", self.top, GUARDED)
-        self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", GUARDED, input=empty)
+        self.out("load", "-", "--no-undo",
+                 input="".join(json.dumps(line) + "\n" for line in lines))
+        self.fails(REFUSED, "cannot be undone.*--no-undo", "rm", "-r", self.top)
+        self.fails(REFUSED, "be undone.*--no-undo", "load", "-", "--delete", input=empty)
 
     def test_unreadable_nodes(self):
         self.create("/leaf", "/parent", "/parent/child")
         self.run_all("acl set @/leaf auth::ra", "acl set @/parent auth::ra world:anyone:d",
                      user=ANN)
         before = self.contents(*ANN)
-        self.fails(REFUSED, "/parent does not let you list", "rm", "-r", self.top, GUARDED)
+        self.fails(REFUSED, "/parent does not let you list", "rm", "-r", self.top)
         self.assertEqual(self.contents(*ANN), before)
         self.out("rm", f"{self.top}/parent/child", *ANN)
         del before["/parent/child"]

@@ -25,6 +25,7 @@ import harness
 from harness import zookeeper_client as zk
 from harness.console import Console, basic
 from harness.subtree_case import ANN, REFUSED, SubtreeCase
+from undo_case import KEPT
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "3").split(",")]
 STEPS = int(os.environ.get("STEPS", "9"))
@@ -200,8 +201,6 @@ class Mistakes(SubtreeCase):
 
     def by_command(self, mistake, rng, top, before):
         words = self.words_of(mistake, rng, top, before)
-        if mistake not in ("mv", "acl", "import"):
-            words.append("--no-undo=false")
         steps = ("copy", "deletion", "deletion") if mistake == "mv" else ()
         disturbance = rng.choice(("none", "creations", *steps))
         kill_after_s = rng.choice((0, 0.01, 0.05, 0.3)) if rng.random() < 0.35 else None
@@ -216,9 +215,6 @@ class Mistakes(SubtreeCase):
                     if line.startswith(TAKE_BACK)]
         if mistake == "mv" and status == REFUSED:
             self.assert_contents(f"{top}-moved", {})
-        if not commands and "warning: this cannot be undone" in said and status == 0:
-            self.assertTrue("--no-acls" in words or mistake in ("acl", "import"))
-            return
         if not commands and status != 0:
             self.assertEqual(status, REFUSED)
             self.assertRegex(said, "nothing was (moved|(written|deleted).* (be undone|meanwhile))")
@@ -235,14 +231,15 @@ class Mistakes(SubtreeCase):
             self.assertNotIn(f"/zookeeper/quota{top}-moved/zookeeper_limits", quotas)
 
     def take_back(self, *words):
-        self.pandod.pando(*words, *ANN, timeout_s=300)
+        done = self.pandod.pando(*words, *ANN, timeout_s=300, check=False)
+        # An undo fails if it leaves a node as the other client has written it.
+        self.assertEqual(done.returncode, REFUSED if KEPT in done.stderr else 0, done.stderr)
 
     def by_console(self, top, before):
         console = Console(self.pandod.environment(), "--timeout=60s")
         try:
             login = basic("ann", "secret")
-            reply = console.call("DELETE", f"/v1/nodes{top}?recursive&batches&no_undo=false", "",
-                                 login)
+            reply = console.call("DELETE", f"/v1/nodes{top}?recursive&batches", "", login)
             if reply.status == 200:
                 self.take_back(*shlex.split(reply.json["take_back"])[1:], "--yes", "--timeout=60s")
             else:
@@ -257,8 +254,7 @@ class Mistakes(SubtreeCase):
                     for path in sorted(before, reverse=True)]
             for xid in xids:
                 client.answer(xid)
-        # The history may begin less than 2 s before the deletion, which needs --partial.
-        self.take_back("undo", top, "--yes", "--partial", "--timeout=60s")
+        self.take_back("undo", top, "--yes", "--timeout=60s")
         self.assert_contents(top, before)
 
     def test_the_printed_command_brings_the_tree_back(self):
@@ -277,7 +273,7 @@ class Mistakes(SubtreeCase):
             client.create("/app/theirs", b"kept")
         self.out("acl", "set", "-R", "/app", "world:anyone:cdrw", "auth::a", *ANN)
         last = json.loads(self.out("status", "-o", "json"))["members"][0]["applied"]
-        done = self.pandod.pando("undo", "/app", f"--changes={first}..{last}", "--yes", *ANN)
+        done = self.fails(REFUSED, KEPT, "undo", "/app", f"--changes={first}..{last}", "-y", *ANN)
         self.assertEqual(self.out("get", "/app/theirs"), "kept")
         self.assertIn("this keeps 1 node", done.stderr)
         self.assertEqual(self.contents("/app")[""][1], OPEN)

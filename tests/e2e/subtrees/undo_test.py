@@ -262,10 +262,10 @@ class Readers(UndoCase):
         self.run_all("acl set @/closed auth::r", user=ANN)
         revision = self.revision()
         says = f"you may not read 1 node, {self.top}/closed"
-        self.fails(0, says, "tree", self.top)
-        self.fails(0, says, "ls", "-R", self.top)
+        self.fails(REFUSED, says, "tree", self.top)
+        self.fails(REFUSED, says, "ls", "-R", self.top)
         self.run_all("rm @/closed")
-        self.fails(0, says, "tree", self.top, "--revision", revision)
+        self.fails(REFUSED, says, "tree", self.top, "--revision", revision)
         self.fails(REFUSED, says, "dump", self.top, "--revision", revision)
         self.fails(REFUSED, "/closed: you may not read it", "undo", self.top,
                    "--to", revision, "-y")
