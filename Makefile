@@ -12,7 +12,7 @@
 #   make mashup    the example application of examples/mashup
 #   make bench     the benchmarks of Pando alone (ARGS=… go to scripts/bench)
 #   make compare   the shipped programs, also beside ZooKeeper and etcd, into docs/benchmarks.md; over an hour
-SUITES := test test-long test-go lint sanitize sim fuzz cluster upgrade-test examples-test test-clients client-packages-test \
+SUITES := test test-long test-go lint sanitize sim fuzz cluster histories upgrade-test examples-test test-clients client-packages-test \
   compat convert-test kerberos-test apps mashup-test console-test doctor-test deploy-test alerts-test backup-test grpc-test \
   package-test image-test kubernetes-test newcomer-test soak
 .PHONY: run check test-all package bench compare crash-points careless-operator mutants programs release clients mashup format docs clean $(SUITES)
@@ -198,6 +198,10 @@ cluster: needs-go release
 	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_operator_test.py
 	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=10 scripts/python tests/e2e/setup/careless_setup_test.py
 	@test -n "$(RUN)" || SEEDS=1,2,3,4,5,6,7,8 STEPS=12 scripts/python tests/e2e/subtrees/undo_random_test.py
+
+histories: needs-go-node-rust programs
+	@scripts/install-deps tests java
+	@scripts/histories $(ARGS)
 
 soak: programs
 	@scripts/install-deps smoke
