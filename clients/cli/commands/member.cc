@@ -62,14 +62,16 @@ void PrintMembers(const Members& members, const Globals& globals) {
 // An operator needs the members most when there is no leader. So this then prints those that the
 // server knows of, and says so.
 absl::Status ListMembers(Connection* connection, const Globals& globals) {
-  const auto known = FetchKnownMembers(connection);
-  if (!known.ok()) return known.status();
+  // This only finds a server, so that the next step can ask whether it serves.
+  PANDO_RETURN_IF_ERROR(connection->Call(
+      CallKind::kRead, [](const Server&, grpc::ClientContext*) { return grpc::Status::OK; }));
   absl::StatusOr<v1::ListMembersResponse> current = absl::UnavailableError("there is no leader");
   if (globals.linearizable || !connection->IsServerStale()) current = FetchMembers(connection);
   if (absl::IsUnavailable(current.status()) && !globals.linearizable) {
+    current = FetchKnownMembers(connection);
+    if (!current.ok()) return current.status();
     Note(absl::StrCat("warning: this may be out of date, because no leader has confirmed what ",
-                      "server ", known->header().server_id(), " knows; see `pando status`"));
-    current = known;
+                      "server ", current->header().server_id(), " knows; see `pando status`"));
   }
   if (current.ok()) PrintMembers(current->members(), globals);
   return current.status();

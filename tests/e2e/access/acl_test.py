@@ -149,22 +149,21 @@ class AclTest(harness.TestCase):
         self.assertEqual(password.returncode, USAGE)
         self.assertIn("pando acl digest", password.stderr)
 
-    def test_watch_omits_unreadable_changes(self):
+    def test_watch_omits_unreadable_nodes_and_ends_if_one_is_hidden(self):
         self.expect("ann:a", "create", "/w", "x")
         watcher = harness.Watcher(self.one, "/w", out=self.folder / "events")
         self.addCleanup(watcher.stop)
         harness.wait_until(lambda: self.one.metrics().get("pando_watch_streams", 0) > 0,
                            "the watch")
         self.expect("ann:a", "create", "/w/open", "seen")
-        self.expect("ann:a", "create", "/w/closed", "seen while it is open")
-        self.expect("ann:a", "acl", "set", "/w/closed", "auth::cdrwa")
+        self.expect("ann:a", "create", "/w/closed", "unseen", "--acl", "auth::cdrwa")
         self.expect("ann:a", "set", "/w/closed", "unseen")
         self.expect("ann:a", "set", "/w/open", "last")
-        harness.wait_until(lambda: any(event.get("data") == "last" for event in watcher.events()),
-                           "the last event")
+        self.expect("ann:a", "acl", "set", "/w/open", "auth::cdrwa")
+        self.assertEqual(watcher.process.wait(harness.DEADLINE_S), REFUSED)
+        self.assertRegex(watcher.errors.read_text(), r"/w/open.*\(PERMISSION_DENIED\)")
         seen = [(event["kind"], event["path"]) for event in watcher.events()]
-        self.assertEqual(seen, [("CREATED", "/w/open"), ("CREATED", "/w/closed"),
-                                ("DATA_CHANGED", "/w/open")])
+        self.assertEqual(seen, [("CREATED", "/w/open"), ("DATA_CHANGED", "/w/open")])
 
     @harness.smoke
     def test_administration_requires_an_administrator(self):

@@ -615,7 +615,7 @@ class General(CliTest):
 
     def test_every_command_has_help(self):
         usage = self.out("--help")
-        self.assertIn("Exit status: 0 success; 1", usage)
+        self.assertIn("Exit status: 0 all that was asked is done; 1", usage)
         for status in ("69", "75"):
             self.assertIn(status, usage)
         commands = set(re.findall(r"^  (\w+) +\S", usage[usage.index("Everyday commands:"):],

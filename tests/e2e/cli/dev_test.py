@@ -317,7 +317,7 @@ class Ensemble(harness.TestCase):
         harness.wait_until(steps_down, "it steps down")
         revision = json.loads(dev.pando("set", "/both", "new", "-o", "json",
                                         to=others).stdout)["stat"]["modify_revision"]
-        self.assertEqual(dev.pando("get", "/both", to=[cut]).stdout, "old")
+        self.assertEqual(dev.pando("get", "--stale", "/both", to=[cut]).stdout, "old")
 
         done = dev.servers[cut].pando_gives_up(r"\(NO_LEADER\)", "set", "/both", "lost")
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
