@@ -1,7 +1,13 @@
 import type { Backlog } from "./backlog.js";
 import { Beat } from "./beat.js";
 import type { Credentials } from "./credentials.js";
-import { isDenial, operationFailure, type PandoError, unavailable } from "./errors.js";
+import {
+  isDenial,
+  isRefusedByProxy,
+  operationFailure,
+  type PandoError,
+  unavailable,
+} from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import {
   TreeServiceService,
@@ -19,6 +25,8 @@ import type { Watches } from "./watches.js";
 // The usual limit on the silence of a WatchMany, after which it is opened again. The limit is at
 // least half of the session's timeout.
 const WATCH_SILENCE_MAX_MS = 30_000;
+// Pause before a WatchMany is opened again that a proxy has refused.
+const PROXY_PAUSE_MS = 300;
 
 /** When one attempt of a call ends without an answer. */
 export interface CallLimits {
@@ -218,13 +226,13 @@ export class Link {
     }
   }
 
-  #reopenWatch(): void {
+  #reopenWatch(pauseMs = REOPEN_PAUSE_MS): void {
     this.#watch?.cancel();
     this.#watch = undefined;
     this.#reopen = setTimeout(() => {
       this.#reopen = undefined;
       this.wake();
-    }, REOPEN_PAUSE_MS);
+    }, pauseMs);
     this.#watches.disconnected();
   }
 
@@ -254,6 +262,9 @@ export class Link {
         silence.cancel();
         if (shouldReopen(error)) {
           this.#reopenWatch();
+        } else if (isRefusedByProxy(error)) {
+          // A new link would be refused too, whereas this one keeps the session alive.
+          this.#reopenWatch(PROXY_PAUSE_MS);
         } else if (error !== undefined && isDenial(error)) {
           // The other streams were accepted earlier, and keep the session alive.
           this.#watch = undefined;

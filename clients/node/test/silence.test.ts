@@ -140,4 +140,5 @@ test("only a generic call passes on a 404", async () => {
     setTimeout(1000).then(() => ensemble.fault("reroute", proxy)),
   ]);
   assert.ok(watch.startRevision > 0n && lock.held);
+  assert.equal(session.state, "CONNECTED");
 });

@@ -164,3 +164,4 @@ def test_only_a_generic_call_passes_on_a_404(
     ensemble.fault("reroute", proxy)
     assert watching.result(PATIENCE).start_revision > 0
     assert locking.result(PATIENCE).held
+    assert session.state is pando.SessionEvent.CONNECTED

@@ -45,6 +45,8 @@ _NO_LEADER_PAUSE = 0.2
 _NO_LEADER_MAX = 1.0
 # Pause before a KeepAlive or a WatchMany is opened again on the same link.
 _STREAM_PAUSE = 0.02
+# The same pause after a proxy has refused a WatchMany.
+_PROXY_PAUSE = 0.3
 # The usual limit in seconds on the silence of a WatchMany, after which it is opened again. The
 # limit is at least half of the session's timeout.
 _WATCH_SILENCE_MAX = 30
@@ -107,6 +109,12 @@ async def next_message(call: Any) -> Any:
     if message is grpc.aio.EOF:
         raise UnavailableError("the server is going away")
     return message
+
+
+def _is_refused_by_proxy(error: PandoError) -> bool:
+    """Returns whether a stream has failed without Pando's details on a connection that works."""
+    of_connections = grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.UNKNOWN
+    return isinstance(error, UnavailableError) and error.code not in of_connections
 
 
 async def _stop(tasks: Sequence[asyncio.Task[Any]]) -> None:
@@ -331,8 +339,12 @@ class Link:
                     for ended in response.ended:
                         self._lease.refused(operation_error(ended.error))
                     watches.take(response)
-            except PandoError:
-                raise  # This includes a server's TIMEOUT, which is a TimeoutError, too.
+            except PandoError as error:
+                if not _is_refused_by_proxy(error):
+                    raise
+                # A new link would be refused too, whereas this one keeps the session alive.
+                watches.disconnected()
+                await asyncio.sleep(_PROXY_PAUSE)
             except TimeoutError:
                 limit.note_silence()  # The watches continue on the next stream.
             finally:
