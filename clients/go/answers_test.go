@@ -78,7 +78,7 @@ func TestResponseLost(t *testing.T) {
 func TestListOfOneRevision(t *testing.T) {
 	w, ctx := newWorld(t), within(t, 2*patience)
 	server := w.ask("forgetful")
-	other := w.connect(pando.Options{Endpoints: []string{server.Direct}})
+	other := w.connect(pando.Options{Endpoints: []string{server.Direct}, OperationTimeout: patience})
 	names, creates := []string{}, []*pandov1.TransactOperation{pando.OpCreate("/list", nil)}
 	for i := range 10_000 {
 		names = append(names, fmt.Sprintf("n%05d", i))

@@ -2,6 +2,7 @@
 package pando_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -71,7 +72,7 @@ func TestRegisterBehindHiddenNode(t *testing.T) {
 	same(t, log.count("is denied access"), 0)
 }
 
-func TestALockFollowsAPlaceThatItMayNotRead(t *testing.T) {
+func TestAHiddenPlaceIsFollowedByItsHolderAndFailsAWaiter(t *testing.T) {
 	w, ctx := newWorld(t), within(t, patience)
 	holder, waiter := w.connect(pando.Options{}), w.connect(pando.Options{})
 	held := must(holder.Lock(ctx, w.root, exclusive))(t)
@@ -80,9 +81,9 @@ func TestALockFollowsAPlaceThatItMayNotRead(t *testing.T) {
 		w.setACL(holder, w.root+"/"+name, hidden)
 	}
 	same(t, held.Held(), true)
-	check(t, held.Release(ctx))
-	lock := w.granted(waiting)
-	same(t, second(holder.GetNode(ctx, lock.OwnershipPath())) != nil, true)
-	check(t, holder.DeleteNode(ctx, lock.OwnershipPath()))
-	receive(t, lock.Lost())
+	check(t, holder.DeleteNode(ctx, held.OwnershipPath()))
+	receive(t, held.Lost())
+	failsWith(t, context.Cause(held.Context()), pando.NoNode)
+	failsWith(t, receive(t, waiting).err, pando.PermissionDenied)
+	w.awaitPlaces(holder, 0)
 }

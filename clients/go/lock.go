@@ -144,8 +144,8 @@ func (l *Lock) end(loss error) {
 	})
 }
 
-// watch starts a watch on the lock's node, or fails if that is gone. It returns no watch if
-// the server has no room for one.
+// watch starts a watch on the lock's node, or fails if that is gone or may not be read. It returns
+// no watch if the server has no room for one.
 func (l *Lock) watch(ctx context.Context) (*Watch, error) {
 	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
 		Targets: []*pandov1.WatchTarget{
@@ -154,10 +154,8 @@ func (l *Lock) watch(ctx context.Context) (*Watch, error) {
 		if len(watch.Initial) > 0 && watch.Initial[0].GetStat().GetCreateRevision() == l.token {
 			return watch, nil
 		}
-		watch.Close()
-		return nil, l.deleted()
-	}
-	if !refused(err) && !errors.Is(err, Compacted) {
+		watch.Close() // The initial state also omits a node that the session may not read.
+	} else if !refused(err) && !errors.Is(err, Compacted) {
 		return nil, err
 	}
 	node, err := l.claim.session.Get(ctx, &pandov1.GetRequest{Path: l.claim.place, WithoutData: true})

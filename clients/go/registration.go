@@ -270,7 +270,7 @@ func (r *Registration) keep() error {
 		if err == nil || !r.waits {
 			r.answer(err)
 		}
-		if err := r.awaitDeletion(watch); errors.Is(err, PermissionDenied) {
+		if err := r.awaitDeletion(watch, err != nil); errors.Is(err, PermissionDenied) {
 			return nil // The next attempt tells whether another client has the path.
 		} else if err != nil {
 			return err
@@ -312,16 +312,16 @@ func (r *Registration) attempt(session *core, watch *Watch) error {
 	return nil
 }
 
-// awaitDeletion returns when the node is deleted or the watch ends.
-func (r *Registration) awaitDeletion(watch *Watch) error {
+// awaitDeletion returns when the node is deleted or the watch ends. `taken` says whether the node
+// is another client's.
+func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
 	for {
 		event, err := watch.Next(r.ctx)
 		if err != nil {
 			return err
 		}
 		// The deletion of the old node, which the registration has just replaced, is ignored.
-		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED &&
-			event.GetStat().GetCreateRevision() >= r.created {
+		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED && (taken || event.Revision > r.created) {
 			r.report(nil, nil)
 			return nil
 		}

@@ -113,7 +113,7 @@ public class HeldLock implements AutoCloseable {
 
   /**
    * Watches the lock's node, or polls it while the server refuses that. The future fails if the
-   * node is gone.
+   * node is gone, or may not be read.
    */
   final CompletableFuture<Void> watch() {
     subscription = Subscription.of(Watch.nodeWithoutData(claim.place()), true, new Receiver());
@@ -171,7 +171,10 @@ public class HeldLock implements AutoCloseable {
   private final class Receiver implements Subscription.Receiver {
     @Override
     public void started(List<WalkEntry> initial, long revision) {
-      if (initial.isEmpty() || initial.get(0).getStat().getCreateRevision() != claim.token()) {
+      if (initial.isEmpty()) {
+        // The initial state also omits a node that the session may not read, so a read must tell.
+        poll();
+      } else if (initial.get(0).getStat().getCreateRevision() != claim.token()) {
         lose(deleted());
       } else {
         watching.complete(null);

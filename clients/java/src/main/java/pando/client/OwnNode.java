@@ -41,10 +41,6 @@ final class OwnNode {
     return created;
   }
 
-  boolean isNewerThan(Stat other) {
-    return created > other.getCreateRevision();
-  }
-
   /** Keeps the data for the next {@link #restore}. */
   void setLater(byte[] newData) {
     data = newData;

@@ -299,7 +299,8 @@ public final class Registration implements AutoCloseable {
     }
 
     private CompletableFuture<Void> restoreAfter(WatchEvent deletion) {
-      if (keeper != this || node.isNewerThan(deletion.getStat())) {
+      // The deletion of an old node, which the registration has just replaced, is ignored.
+      if (keeper != this || (owner != null && deletion.getRevision() <= node.created())) {
         return CompletableFuture.completedFuture(null);
       }
       owner = null;

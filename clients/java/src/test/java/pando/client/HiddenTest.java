@@ -79,17 +79,16 @@ class HiddenTest {
   }
 
   @Test
-  void aLockFollowsAPlaceThatItMayNotRead() {
+  void aHiddenPlaceIsFollowedByItsHolderAndFailsAWaiter() {
     Session holder = world.connect();
     HeldLock held = holder.lock(world.root);
     var waiting = world.connect().async().lock(world.root, LockOptions.exclusive());
     eventually(() -> world.names(holder).size() == 2);
     world.names(holder).forEach(name -> holder.setAcl(world.root + "/" + name, HIDDEN));
     assertTrue(held.isHeld());
-    held.release();
-    HeldLock lock = result(waiting);
-    assertThrows(PandoException.PermissionDenied.class, () -> holder.get(lock.ownershipPath()));
-    holder.delete(lock.ownershipPath());
-    assertInstanceOf(PandoException.NoNode.class, result(lock.lost()));
+    holder.delete(held.ownershipPath());
+    assertInstanceOf(PandoException.NoNode.class, result(held.lost()));
+    assertThrows(PandoException.PermissionDenied.class, () -> Tree.await(waiting));
+    eventually(() -> world.names(holder).isEmpty());
   }
 }
