@@ -238,7 +238,8 @@ absl::Status ForecastDeletion(Connection* connection, const RecursivePlanner& pl
   }
   if (unreadable.empty() && atomic_loss.empty() && plan->loss.empty()) return absl::OkStatus();
   // If the server would refuse the whole deletion, the batches must not delete a part of it.
-  PANDO_RETURN_IF_ERROR(CheckDeletionIsAllowed(connection, change.operation.delete_()));
+  if (!change.keeps_top)
+    PANDO_RETURN_IF_ERROR(CheckDeletionIsAllowed(connection, change.operation.delete_()));
   if (!unreadable.empty()) {
     if (unreadable.front() != plan->top)
       atomic_loss = "you may not read " + unreadable.front() + ", so its size is unknown";
@@ -375,23 +376,25 @@ absl::Status DeleteInBatches(Connection* connection, CopyPlan* plan) {
       absl::StrCat("other clients keep creating nodes below ", plan->top, "; stop them first"));
 }
 
-RecursiveChange DeletionOfSubtree(const std::string& top) {
-  RecursiveChange change;
+RecursiveChange DeletionOfSubtree(const std::string& top, bool keeps_top) {
+  RecursiveChange change{.operation = {}, .keeps_top = keeps_top};
   change.operation.mutable_delete_()->set_path(top);
   change.operation.mutable_delete_()->set_recursive(true);
   return change;
 }
 
-// Fails unless the history can keep the deletion of all these subtrees, in one request if
-// `at_once`. A subtree whose deletion the servers would refuse is skipped, because that deletes
-// nothing.
+// Fails unless the history can keep the deletion of all these subtrees in one request, or with
+// `keeps_top` that of their descendants in batches. A subtree whose deletion the servers would
+// refuse is skipped, because that deletes nothing.
 absl::Status CheckSubtreesCanComeBack(Connection* connection, const std::vector<std::string>& tops,
-                                      bool at_once) {
+                                      bool keeps_top) {
+  const bool at_once = !keeps_top;
   uint64_t logged_bytes = 0;
   for (const std::string& top : tops) {
     CopyPlan plan;
-    absl::Status planned = PlanRecursiveChange(
-        connection, DeletionOfSubtree(top), {.show_progress = true, .atomic_only = at_once}, &plan);
+    absl::Status planned =
+        PlanRecursiveChange(connection, DeletionOfSubtree(top, keeps_top),
+                            {.show_progress = true, .atomic_only = at_once}, &plan);
     if (!planned.ok() && connection->refusal().reason.empty()) return planned;
     if (!planned.ok()) continue;
     logged_bytes += plan.recursive->logged_bytes;
@@ -412,8 +415,7 @@ absl::Status CheckSubtreesCanComeBack(Connection* connection, const std::vector<
 absl::Status DeleteIfThere(Connection* connection, const std::string& top, bool keeps_top) {
   // The node is read first, because the parent's ACL may refuse a deletion even of a missing node.
   if (const auto node = GetIfThere(connection, top); !node.ok() || !*node) return node.status();
-  RecursiveChange change = DeletionOfSubtree(top);
-  change.keeps_top = keeps_top;
+  RecursiveChange change = DeletionOfSubtree(top, keeps_top);
   CopyPlan plan;
   PANDO_RETURN_IF_ERROR(
       PlanRecursiveChange(connection, std::move(change),
@@ -458,7 +460,7 @@ absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest&
     for (const v1::TransactOperation& operation : *branch) {
       if (operation.delete_().recursive()) tops.push_back(operation.delete_().path());
     }
-    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, tops, /*at_once=*/true));
+    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, tops, /*keeps_top=*/false));
   }
   return absl::OkStatus();
 }
@@ -466,7 +468,7 @@ absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest&
 absl::Status EmptyNamespace(Connection* connection, const std::string& top,
                             subtree::OnLoss on_loss) {
   if (on_loss != subtree::OnLoss::kIgnore)
-    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, {top}, /*at_once=*/false));
+    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, {top}, /*keeps_top=*/true));
   // The quotas are deleted first, because that needs a higher role than deleting the nodes. A
   // caller without that role then fails before any data is lost.
   PANDO_RETURN_IF_ERROR(DeleteIfThere(connection, model::kQuotaPath + top, /*keeps_top=*/false));
