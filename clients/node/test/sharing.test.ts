@@ -110,8 +110,9 @@ test("access_revoked", async () => {
   const second = await other.campaign("/second");
   const rival = other.campaign("/boss", "new", { timeoutMs: PATIENCE_MS });
   const queuedTerm = queued.next();
-  await setTimeout(500); // Both have entered their queues by then.
-  assert.equal((await other.children("/second")).length, 2);
+  for (const name of ["/boss", "/second"]) {
+    await eventually("the queue", async () => (await other.children(name)).length === 2);
+  }
 
   await ensemble.access("revoke", root, "shop:one");
   const successor = await takes(0, 5000, () => rival);
