@@ -56,13 +56,7 @@ void RepeatedCall::Tried(absl::Status status) {
   const bool gives_up = ends_if_overloaded_ && ReasonOf(status) == Reason::kOverloaded;
   if (ShouldRetry(status) && !gives_up) {
     last_ = std::move(status);
-    again_ = loop_->After(kPause, [self = shared_from_this()] {
-      // A server that is cut off may stay so, and the next heartbeat may be a long time away.
-      if (ReasonOf(self->last_) == Reason::kNoLeader && !self->waits()) {
-        return self->link_->Fail(self->last_);
-      }
-      self->TryOnce();
-    });
+    again_ = loop_->After(kPause, [self = shared_from_this()] { self->TryOnce(); });
   } else {
     End(std::move(status));
   }

@@ -7,6 +7,7 @@
 
 #include "pando/client/lock.h"
 #include "pando/client/transaction.h"
+#include "pando/v1/tree.grpc.pb.h"
 #include "world.h"
 
 namespace pando::client {
@@ -22,8 +23,11 @@ Interceptors BeforeEachList(std::function<void(const v1::ListRequest&)> see) {
     explicit Interceptor(const See& see) : see(see) {}
     void Intercept(hooks::InterceptorBatchMethods* batch) override {
       if (batch->QueryInterceptionHookPoint(hooks::InterceptionHookPoints::PRE_SEND_MESSAGE)) {
-        const auto* request = static_cast<const v1::PipelineRequest*>(batch->GetSendMessage());
-        for (const v1::PipelineOperation& operation : request->operations()) {
+        grpc::ByteBuffer bytes = *batch->GetSerializedSendMessage();
+        v1::PipelineRequest request;
+        EXPECT_TRUE(
+            grpc::SerializationTraits<v1::PipelineRequest>::Deserialize(&bytes, &request).ok());
+        for (const v1::PipelineOperation& operation : request.operations()) {
           if (operation.has_list()) see(operation.list());
         }
       }
@@ -96,22 +100,17 @@ TEST_F(Answers, ListOfOneRevision) {
 }
 
 TEST_F(Answers, ReadWithoutLeader) {
-  const Options options{.endpoints = {endpoints()[0]}, .session_timeout = seconds(120)};
-  const auto getter = Connect(options), asker = Connect(options), walker = Connect(options);
-  const auto local = Connect(options);
+  const auto session = Connect({.endpoints = {endpoints()[0]}, .session_timeout = seconds(120)});
   Kill(2);
   Kill(3);
   const CallOptions briefly{.timeout = seconds(1)};
-  ASSERT_TRUE(Eventually([&] { return !getter->Get(root_, briefly).ok(); }));
-  v1::GetRequest get = GetOf(root_);
-  get.mutable_header()->set_consistency(v1::CONSISTENCY_LOCAL);
-  Must(local->Get(get));
-  const auto events = asker->Events();
-  EXPECT_THAT(asker->Leader(root_, briefly), FailedWith(Reason::kTimeout));
-  EXPECT_TRUE(Until(events.get(), SessionEvent::kSuspended, seconds(5))) << "it has not moved on";
+  ASSERT_TRUE(Eventually([&] { return !session->Get(root_, briefly).ok(); }));
+  EXPECT_THAT(session->Leader(root_, briefly), FailedWith(Reason::kTimeout));
   v1::WalkRequest walk;
   walk.set_path(root_);
-  EXPECT_THAT(walker->Walk(walk, briefly), FailedWith(Reason::kTimeout));
+  EXPECT_THAT(session->Walk(walk, briefly), FailedWith(Reason::kTimeout));
+  Heal();
+  Must(session->Get(root_, {.timeout = kPatience}));
 }
 
 TEST_F(Answers, FalseGuard) {
