@@ -48,9 +48,10 @@ async def main(name: str, port: int) -> None:
                 await response.prepare(request)
                 async with tree.listen(lambda _: changed.set()):
                     while True:
-                        # Without a change, an empty object shows that this server is alive.
+                        # Without a change, the message still shows that this server is alive.
                         state = state_of(tree) | {"server": name} if changed.is_set() else {}
                         changed.clear()
+                        state["stale"] = tree.stale
                         await response.write(f"data: {json.dumps(state)}\n\n".encode())
                         with contextlib.suppress(TimeoutError):
                             await asyncio.wait_for(changed.wait(), HEARTBEAT_S)

@@ -78,6 +78,7 @@ class Page(harness.TestCase):
         self.check_killed_servers()
         self.check_added_feeds()
         self.check_hanging_feed()
+        self.check_lost_quorum()
         self.assertEqual(self.surprises, [])
 
     def check_map(self):
@@ -131,8 +132,8 @@ class Page(harness.TestCase):
         os.kill(self.pids["web-1"], signal.SIGKILL)
         expect(status).to_have_text("Served by web-2. web-2 polls the providers.")
         expect(self.layer("sights")).to_contain_text("Old data")
-        leader = json.loads(self.pando("status", "-o", "json"))["leader_id"]
-        print(f"kill {leader}", file=self.run_py.stdin, flush=True)
+        self.killed = json.loads(self.pando("status", "-o", "json"))["leader_id"]
+        print(f"kill {self.killed}", file=self.run_py.stdin, flush=True)
         self.read_until("is killed")
         os.kill(self.pids["real-estate"], signal.SIGKILL)
         expect(self.layer("real-estate")).to_contain_text("Old data")
@@ -179,3 +180,12 @@ class Page(harness.TestCase):
             expect(self.layer("later")).to_contain_text("later is down")
             self.assertEqual(self.layer("hanging").count(), 0)
         expect(self.layer("hanging")).to_contain_text("does not answer")
+
+    def check_lost_quorum(self):
+        status = self.page.locator("#status")
+        print(f"kill {self.killed % 3 + 1}", file=self.run_py.stdin, flush=True)
+        self.read_until("is killed")
+        expect(status).to_contain_text("the data may be old")
+        expect(status).not_to_contain_text("polls")
+        print(f"start {self.killed}", file=self.run_py.stdin, flush=True)
+        expect(status).to_have_text("Served by web-2. web-2 polls the providers.")

@@ -114,7 +114,7 @@ function choose(region) {
 $("region").append(...countries.map(({ properties }) => properties.name).sort().map((name) => new Option(name)));
 $("region").onchange = () => choose($("region").value);
 
-function show({ layers, server, poller }) {
+function show({ layers }) {
   for (const name of new Set([...shown.keys(), ...Object.keys(layers)])) {
     const [before, layer, json] = [shown.get(name), layers[name], JSON.stringify(layers[name])];
     if (before?.json === json) continue;
@@ -126,7 +126,13 @@ function show({ layers, server, poller }) {
     listNews();
   }
   $("layers").replaceChildren(...Object.keys(layers).map((name) => shown.get(name).row));
-  $("status").textContent = `Served by ${server}. ${poller ?? "No server"} polls the providers.`;
+}
+
+// `stale`: the web server's copy of the state may lack changes.
+function showStatus({ server, poller }, stale) {
+  const news = stale ? "It is not getting updates from Pando, so the data may be old."
+                     : `${poller ?? "No server"} polls the providers.`;
+  $("status").textContent = `Served by ${server}. ${news}`;
 }
 
 // --- Following a web server, and the next one if it fails ---
@@ -135,6 +141,7 @@ let servers = [location.origin];
 
 function follow(server) {
   const events = new EventSource(`${server}/events`);
+  let state;
   let silence = setTimeout(moveOn, SILENCE_MS);
   function moveOn() {
     clearTimeout(silence);
@@ -146,10 +153,13 @@ function follow(server) {
   events.onmessage = ({ data }) => {
     clearTimeout(silence);
     silence = setTimeout(moveOn, SILENCE_MS);
-    const state = JSON.parse(data);
-    if (!state.layers) return;
-    servers = [...new Set([...servers, ...state.servers])];
-    show(state);
+    const message = JSON.parse(data);
+    if (message.layers) {
+      state = message;
+      servers = [...new Set([...servers, ...state.servers])];
+      show(state);
+    }
+    showStatus(state, message.stale);
   };
 }
 follow(location.origin);
