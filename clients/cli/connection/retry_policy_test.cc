@@ -261,8 +261,9 @@ TEST(RetryPolicy, NoSequenceOfFailuresEndsAnUnknownOutcome) {
 TEST(RetryPolicy, ATransactionWhoseResponseIsGoneIsNotSentAgain) {
   RetryPolicy policy(kRepeatableWrite, milliseconds(10'000));
   ASSERT_FALSE(Fails(kBroken)(policy));
-  const std::optional<absl::Status> status =
-      Fails({StatusCode::DATA_LOSS, "RESPONSE_LOST", "gone", {{"maybe_applied", "true"}}})(policy);
+  const ServerError gone{
+      StatusCode::DATA_LOSS, "RESPONSE_LOST", "gone", {{"maybe_applied", "true"}}};
+  const std::optional<absl::Status> status = Fails(gone)(policy);
   ASSERT_TRUE(status);
   EXPECT_EQ(ExitCodeOf(*status), kExitMaybeApplied);
   EXPECT_THAT(std::string(status->message()), testing::HasSubstr("was applied"));
