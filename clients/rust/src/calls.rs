@@ -202,12 +202,6 @@ impl Session {
                         if matches!(error.reason, Reason::NoServer | Reason::SessionMoved)
                             || error.retriable() =>
                     {
-                        // A server that is cut off may stay so, and the next heartbeat may be a
-                        // long time away.
-                        let is_same_link = turned.has_changed().is_ok_and(|changed| !changed);
-                        if error.reason == Reason::NoLeader && is_same_link && !signer.waits() {
-                            self.life().leaderless.notify_waiters();
-                        }
                         last = Some(error);
                         sleep(CALL_PAUSE).await;
                     }

@@ -107,11 +107,6 @@ impl Signer {
         matches!(self.permit.get(), Some(None))
     }
 
-    /// Reports whether the call is a Lock or a Campaign.
-    pub(crate) fn waits(&self) -> bool {
-        self.permit.get().is_some()
-    }
-
     /// Reports whether any call of the session waits in the queue of a lock or an election.
     pub(crate) fn is_queued(&self) -> bool {
         self.queued.receiver_count() > 0

@@ -55,8 +55,6 @@ pub(crate) struct Life {
     pub closing: Notify,
     /// Notified when a server has denied a request, so that the identities are asked for again.
     pub denied: Notify,
-    /// Notified when the session's server has said that it has no leader, so that the link ends.
-    pub leaderless: Notify,
     /// The limit outlives the links, because reaching it ends one.
     pub pipeline_silence: SilenceLimit,
     /// How often denials have made it ask for the identities, whatever the outcome was.
@@ -93,7 +91,6 @@ impl Life {
             own_holds: OwnHolds::default(),
             closing: Notify::new(),
             denied: Notify::new(),
-            leaderless: Notify::new(),
             pipeline_silence: SilenceLimit::default(),
             renewals_count: AtomicU64::new(0),
             turned: watch::Sender::new(()),

@@ -61,7 +61,6 @@ impl<'a> Link<'a> {
             Err(error) = receive(life, &mut responses) => error,
             Err(error) = keep_alive(life, &connection) => error,
             Err(error) = watch(life, &connection) => error,
-            () = life.leaderless.notified() => Error::no_server("the server knows no leader"),
         }
     }
 }

@@ -4,11 +4,11 @@ use std::pin::pin;
 use std::time::Duration;
 
 use pando::v1::transact_result::Result as Applied;
-use pando::v1::{Consistency, GetRequest, ListRequest, RequestHeader, SetAclRequest, WalkRequest};
-use pando::{Change, Event, Options, Reason, Session, parse_acl};
+use pando::v1::{ListRequest, SetAclRequest, WalkRequest};
+use pando::{Change, Options, Reason, Session, parse_acl};
 use tokio::time::timeout;
 
-use crate::world::{PATIENCE, World, eventually, exists, failed, soon, until};
+use crate::world::{World, eventually, exists, failed, soon};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -74,22 +74,15 @@ async fn list_of_one_revision() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn read_without_leader() {
     let mut world = World::new().await;
-    let options = patient(&world.endpoints()[0]);
-    let mut connect = async || world.connect(options.clone()).await.with_timeout(SECOND);
-    let (getter, asker, walker) = (connect().await, connect().await, connect().await);
-    let local = connect().await.with_timeout(PATIENCE);
+    let session = world.connect(patient(&world.endpoints()[0])).await;
+    let (hasty, path) = (session.with_timeout(SECOND), world.root.clone());
     world.kill(2);
     world.kill(3);
-    let path = world.root.clone();
-    eventually("the refusal", async || getter.node(&path).get().await.is_err()).await;
-    let header =
-        Some(RequestHeader { consistency: Consistency::Local.into(), ..Default::default() });
-    local.get(GetRequest { header, path: path.clone(), ..Default::default() }).await.unwrap();
-    let mut events = asker.events();
-    failed(asker.leader(&path).await, Reason::Timeout);
-    until(&mut events, Event::Suspended, 5 * SECOND).await;
-    failed(walker.walk(WalkRequest { path, ..Default::default() }).await, Reason::Timeout);
+    eventually("the refusal", async || hasty.node(&path).get().await.is_err()).await;
+    failed(hasty.leader(&path).await, Reason::Timeout);
+    failed(hasty.walk(WalkRequest { path, ..Default::default() }).await, Reason::Timeout);
     world.heal();
+    session.node(&world.root).get().await.unwrap();
     world.end().await;
 }
 
