@@ -65,6 +65,7 @@ def run(recorder: Recorder, folder: pathlib.Path, options: argparse.Namespace) -
         clients = [client for team in teams for client in (team.rival, team.sleeper)]
         for thread in [recorder.spawn(client.insist, "get", layout.TICK) for client in clients]:
             thread.join()
+        assert not recorder.crashed, "a driver does not work"
         workload = Workload(recorder, options.seed)
         for team in teams:
             for worker in team.workers:
