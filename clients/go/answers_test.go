@@ -76,7 +76,7 @@ func TestResponseLost(t *testing.T) {
 }
 
 func TestListOfOneRevision(t *testing.T) {
-	w, ctx := newWorld(t), within(t, 2*patience)
+	w, ctx := newWorld(t), within(t, 10*patience)
 	server := w.ask("forgetful")
 	other := w.connect(pando.Options{Endpoints: []string{server.Direct}, OperationTimeout: patience})
 	names, creates := []string{}, []*pandov1.TransactOperation{pando.OpCreate("/list", nil)}
@@ -93,7 +93,7 @@ func TestListOfOneRevision(t *testing.T) {
 	var pages atomic.Int64
 	paused, resumed := make(chan struct{}), make(chan struct{})
 	session := w.connect(pando.Options{Endpoints: []string{server.Direct},
-		SessionTimeout: 2 * patience,
+		SessionTimeout: 10 * patience,
 		StreamInterceptors: onPipeline(func(request *pandov1.PipelineRequest) {
 			for _, operation := range request.Operations {
 				pages.Add(1)

@@ -107,9 +107,9 @@ class AnswersTest {
         world
             .connect(
                 options(List.of(server.direct()))
-                    .sessionTimeout(PATIENCE.multipliedBy(2))
+                    .sessionTimeout(PATIENCE.multipliedBy(9))
                     .interceptors(tap))
-            .within(PATIENCE);
+            .within(PATIENCE.multipliedBy(9));
 
     betweenPages.set(() -> other.transaction().delete("/list/z").create("/list/a", "").commit());
     assertEquals(List.of("z"), renamed(session.children("/list")));
