@@ -34,11 +34,12 @@ class Search(BrowserCase):
     def test_it_finds_what_the_tree_shows(self) -> None:
         self.put("/shown/packed", gzip.compress(b'{"state":"ONLINE"}'))
         self.put("/shown/%C3%84rger", "ΟΔΟΣ")
-        for query in ("data=online", 'data="state": "ONLINE"', "name=ärger", "data=οδος"):
+        page = self.open("/search")
+        for query, path in (("data=online", "packed"), ("name=ärger", "Ärger"),
+                            ('data="state": "ONLINE"', "packed"), ("data=οδος", "Ärger")):
             with self.subTest(query):
-                self.open("/search/shown?" + query)
-                expect(self.page.locator("main")).to_contain_text(re.compile(r"\d match"))
-                self.assertIn("1 match ", self.page.locator("main").text_content())
+                page.evaluate("(place) => { location.hash = place; }", "/search/shown?" + query)
+                expect(page.locator("tbody a")).to_have_text(["/shown/" + path])
 
 
 class Changes(BrowserCase):
