@@ -3,7 +3,7 @@
 # timeouts or move much data.
 set(slow Recovery.RestoreRefused:Recovery.Spreading:Recovery.MoveIsSilent*)
 string(APPEND slow :Revocation.ObjectsComeBack*:Renewal.Successor*:Outages.SlowStart)
-string(APPEND slow :Watching.LargeNode)
+string(APPEND slow :Watching.LargeNode:BehindAProxy.SilentCalls)
 # The two halves mostly wait, so they run at the same time.
 foreach(half 0 1)
   pando_test(cpp_client_${half} WEIGHT 2 LABELS long cpp_client NEEDS pando_client_test pandod pando
