@@ -60,7 +60,7 @@ void PastChild::UndoChangeOfItsChildren(const model::Change& change) {
   row.stat->children_count += change.kind == model::ChangeKind::kCreated ? -1 : 1;
   --row.stat->children_version;
   row.stat->children_revision =
-      std::max(change.parent_children_revision, row.stat->create_revision);
+      std::max(change.parent_children_revision(), row.stat->create_revision);
 }
 
 // PageRewinder finds the children that have changed, and merges them with the present ones.

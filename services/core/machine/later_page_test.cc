@@ -114,6 +114,7 @@ TEST_F(LaterPages, ThePagesAreTheStateAtTheFirstWhateverIsWrittenBetweenThem) {
     }
     ASSERT_EQ(rows, expected) << "round " << round;
     WriteAtRandom(&rng);
+    if (rng.Chance(50)) revision_ += model::kRestoreRevisionGap;
   }
 }
 

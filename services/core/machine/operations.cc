@@ -207,7 +207,7 @@ void Execution::CountChildren(std::string_view parent, int64_t creates, int64_t 
   if (node->directory() != nullptr) directory = node->directory()->record();
   for (auto change = changes_->end() - std::abs(creates + deletes); change != changes_->end();
        ++change) {
-    change->parent_children_revision = directory.children_revision;
+    change->SetParentChildrenRevision(directory.children_revision);
   }
   directory.children_revision = revision_;
   directory.creates += creates;

@@ -27,27 +27,36 @@ TEST_F(LaterAclsTest, PresentAclHidesEarlierDataButNoDeletion) {
   Publish(12, {Deleted("/a")});
   anns_node_ = "/a";
   ASSERT_TRUE(Add(kOne, {WithData(Subtree("/"))}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kThree, {WithData(Subtree("/"))}, Revision(12)).ok());
   identities_ = {kAnn};
   ASSERT_TRUE(Add(kTwo, {WithData(Node("/a"))}, Revision(11)).ok());
   Tick();
-  EXPECT_THAT(Take(kOne), ElementsAre("11 data /b=open", "12 deleted /a=null"));
+  Tick();
+  EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
+  EXPECT_THAT(Take(kThree), ElementsAre("12 deleted /a=null"));
   EXPECT_THAT(Take(kTwo), ElementsAre("11 data /a=secret", "12 deleted /a=null"));
 }
 
 TEST_F(LaterAclsTest, ParentDecidesOnNamesAndChildOnData) {
   Publish(11, {Made(ChangeKind::kCreated, "/a", "secret"), Created("/a/x")});
   anns_node_ = "/a";
-  ASSERT_TRUE(Add(kOne, {WithData(Children("/")), Children("/a")}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kOne, {WithData(Children("/"))}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kTwo, {Children("/a")}, Revision(11)).ok());
+  Tick();
   Tick();
   EXPECT_THAT(Take(kOne), ElementsAre("11 created /a"));
+  EXPECT_THAT(Take(kTwo), ElementsAre("end PERMISSION_DENIED"));
 }
 
 TEST_F(LaterAclsTest, LastAclOutlivesItsNodeAndSparesTheNextOne) {
   Publish(11, {CreatedAt(11, Created("/a"))});
   Publish(13, {DeletedAsAnns("/a", 11), CreatedAt(13, Created("/a"))});
-  ASSERT_TRUE(Add(kOne, {Node("/a")}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kOne, {Subtree("/")}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kTwo, {Subtree("/")}, Revision(13)).ok());
   Tick();
-  EXPECT_THAT(Take(kOne), ElementsAre("13 created /a"));
+  Tick();
+  EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
+  EXPECT_THAT(Take(kTwo), ElementsAre("13 created /a"));
 }
 
 TEST_F(LaterAclsTest, AfterAStartTheLogIsReadToItsEndFirst) {
@@ -59,8 +68,9 @@ TEST_F(LaterAclsTest, AfterAStartTheLogIsReadToItsEndFirst) {
   AnswerRead(10, {Batch(9, {DeletedAsAnns("/a", 6)})});
   EXPECT_THAT(Take(kOne), IsEmpty());
   AnswerRead(7, {early});
-  EXPECT_THAT(reads_, ElementsAre(Revision(6), Revision(8), Revision(6), Revision(8)));
-  EXPECT_THAT(Take(kOne), ElementsAre("6 created /b"));
+  EXPECT_THAT(reads_, ElementsAre(Revision(6), Revision(8), Revision(6)));
+  Tick();
+  EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
 }
 
 TEST_F(LaterAclsTest, SlowReaderGetsNothingOfANodeWhoseLastAclIsForgotten) {

@@ -66,7 +66,7 @@ void Streams::Release(const Stream& stream, model::NamespaceId space) {
 
 // --- Changes of the namespaces ----------------------------------------------------------------
 
-// A removed namespace needs nothing: its watches go on, and are counted under an id that is not
+// The watches in a removed namespace go on, and are counted under an id that is not
 // used again.
 void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces) {
   const std::shared_ptr<const model::Namespaces> before =
@@ -77,7 +77,7 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
   for (const auto& space : namespaces_->all()) {
     const model::Namespace* old = before->Find(space->id);
     if (old == nullptr || (old != space.get() && old->members != space->members)) {
-      DenyWatchesAbove(*space, old, &affected);
+      EndWatchesAbove(old, space.get(), &affected);
     }
     created = created || old == nullptr;
     if (created || old == space.get() || old->members == space->members) continue;
@@ -89,6 +89,9 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
         affected.insert(stream->id);
       }
     }
+  }
+  for (const auto& old : before->all()) {
+    if (namespaces_->Find(old->id) == nullptr) EndWatchesAbove(old.get(), nullptr, &affected);
   }
   if (created) {
     for (const auto& [id, stream] : streams_) {
@@ -109,10 +112,11 @@ void Streams::SetNamespaces(std::shared_ptr<const model::Namespaces> namespaces)
   }
 }
 
-void Streams::DenyWatchesAbove(const model::Namespace& space, const model::Namespace* old,
-                               absl::btree_set<model::StreamId>* affected) {
-  if (!sink_->HasOlderNode(space.path)) return;
-  index_.FindWatchersOf(space.path, &found_);
+void Streams::EndWatchesAbove(const model::Namespace* before, const model::Namespace* after,
+                              absl::btree_set<model::StreamId>* affected) {
+  const std::string& top = (after != nullptr ? after : before)->path;
+  if (!sink_->HasOlderNode(top)) return;
+  index_.FindWatchersOf(top, &found_);
   for (const TargetIndex::Targets* targets : found_) {
     for (const auto& [place, watch] : *targets) {
       const model::WatchTarget& target = watch->targets[place.target - watch->number].watch;
@@ -121,12 +125,18 @@ void Streams::DenyWatchesAbove(const model::Namespace& space, const model::Names
           target.kind != model::WatchTarget::Kind::kSubtree) {
         continue;
       }
-      if (old != nullptr && acl::RoleIn(*old, stream->identities) == model::NamespaceRole::kNone) {
-        continue;
-      }
-      model::Error error = acl::CheckRole(space, model::NamespaceRole::kRead, stream->identities);
-      if (error.ok()) continue;
-      watch->denial = std::make_unique<model::Error>(std::move(error));
+      const auto admits = [stream](const model::Namespace* space) {
+        return space == nullptr ||
+               acl::RoleIn(*space, stream->identities) != model::NamespaceRole::kNone;
+      };
+      if (admits(before) == admits(after)) continue;
+      watch->denial = std::make_unique<model::Error>(
+          admits(before) ? acl::CheckRole(*after, model::NamespaceRole::kRead, stream->identities)
+                         : model::Error{.reason = model::Reason::kCompacted,
+                                        .path = top,
+                                        .detail = "the caller may now read a namespace whose "
+                                                  "changes the watch has left out: read the state "
+                                                  "again"});
       affected->insert(stream->id);
     }
   }

@@ -57,7 +57,7 @@ struct Watch {
   std::vector<Target> targets;
   size_t targets_left = 0;   // targets that have not ended
   uint64_t last_change = 0;  // the last one selected for it, as counted by Streams
-  // Set once a change has hidden a node from the watch. The next review ends it with this error.
+  // Set once the watch cannot follow its nodes any more. The next review ends it with this error.
   std::unique_ptr<const model::Error> denial;
 };
 

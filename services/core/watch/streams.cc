@@ -339,7 +339,8 @@ bool Streams::IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& t
   }
   if (change.path == target.path) {
     if (stream.session && change.stat.ephemeral_owner == stream.session) return;
-  } else if (!of_children) {
+  } else if (!of_children && !AclAllows(*change.acl, stream)) {
+    // The client could not read the node at this change. If it could, a later ACL hides the change.
     const std::shared_ptr<const model::Acl> before = change.previous_acl();
     if (before == nullptr || !AclAllows(*before, stream)) return;
   }

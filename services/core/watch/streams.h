@@ -16,10 +16,12 @@
 //
 // A client gets no change that the present namespaces hide from it, however old the change is. A
 // watch with a target in a namespace ends with PERMISSION_DENIED once its client is not a member.
-// A lagging stream also gets no change that the node's later ACL hides (acl/past_access.h).
+// A lagging stream also gets no change that the node's later ACL hides (acl/past_access.h), and its
+// watch ends before such a change.
 //
 // A client is told when its watch stops following a node. The watch ends with PERMISSION_DENIED
-// before the revision at which an ACL or a namespace hides a node that it was following.
+// before the revision at which an ACL or a namespace hides a node that it was following, and with
+// COMPACTED if a namespace shows it nodes that it has not followed.
 //
 // Owned by the replica; core thread only, except for Match. The Sink is called from within calls to
 // this class and must not call it back. Work that the call itself does not bound is done by Tick in
@@ -280,10 +282,11 @@ class Streams {
   void Tally(const Stream& stream, Watch::Target* target);
   // Undoes both for one target.
   void Release(const Stream& stream, model::NamespaceId space);
-  // Denies the watches of subtrees above `space` whose clients it shuts out for the first time, and
-  // adds their streams to `affected`. `old` is its former state, or null if it is new.
-  void DenyWatchesAbove(const model::Namespace& space, const model::Namespace* old,
-                        absl::btree_set<model::StreamId>* affected);
+  // A namespace has changed from `before` to `after`, either of which is null if it does not exist.
+  // If that hides its nodes from a watch of a subtree above it, or shows them, no event tells the
+  // client. So this gives the watch a denial, and adds its stream to `affected`.
+  void EndWatchesAbove(const model::Namespace* before, const model::Namespace* after,
+                       absl::btree_set<model::StreamId>* affected);
   // Ends the watches that cannot go on, and counts the others for their present namespaces.
   void Review(Stream& stream);
   RefillResult ReviewWatches(Stream& stream, size_t* budget);

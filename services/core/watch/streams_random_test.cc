@@ -48,6 +48,7 @@ struct Tally {
   size_t refused_starts = 0;
   size_t ended_by_once = 0;
   size_t no_leader = 0;
+  size_t denied = 0;
   size_t to_the_end = 0;
   size_t rewinds = 0;
   size_t shared_events = 0;  // for several watches of a stream
@@ -233,7 +234,9 @@ class World : public Streams::Sink {
     client.closed = ended.error == nullptr;
     if (ended.error == nullptr) return;
     client.end = *ended.error;
-    if (!WatchesOf(stream).empty()) ++tally_->compacted_alone;
+    if (client.end->reason == Reason::kCompacted && !WatchesOf(stream).empty()) {
+      ++tally_->compacted_alone;
+    }
   }
   void Receive(StreamId stream, const model::WatchEvents& events) {
     const StreamBatch& all = events.batch;
@@ -267,6 +270,9 @@ class World : public Streams::Sink {
     const size_t slash = path.rfind('/');
     return slash == 0 ? "/" : path.substr(0, slash);
   }
+  // Most ACLs are open, because a closed one ends many watches.
+  AclPtr RandomAcl() { return acls_[rng_.Chance(60) ? rng_.Below(acls_.size()) : 0]; }
+
   Change MakeChange(ChangeKind kind, const std::string& path) {
     Change change;
     change.kind = kind;
@@ -283,7 +289,7 @@ class World : public Streams::Sink {
     const bool exists = tree_.count(path) > 0;
     if (!exists) {
       if (tree_.count(ParentOf(path)) == 0) return;
-      tree_[path] = acls_[rng_.Below(acls_.size())];
+      tree_[path] = RandomAcl();
       changes->push_back(MakeChange(ChangeKind::kCreated, path));
     } else if (rng_.Chance(300) && path != "/") {
       std::vector<std::string> doomed;
@@ -296,8 +302,9 @@ class World : public Streams::Sink {
         tree_.erase(node);
       }
     } else if (rng_.Chance(200)) {
-      tree_[path] = acls_[rng_.Below(acls_.size())];
+      AclPtr previous = std::exchange(tree_[path], RandomAcl());
       changes->push_back(MakeChange(ChangeKind::kAclChanged, path));
+      changes->back().SetRare({.previous_acl = std::move(previous)});
     } else {
       changes->push_back(MakeChange(ChangeKind::kDataChanged, path));
     }
@@ -613,6 +620,10 @@ class World : public Streams::Sink {
       case Reason::kNoLeader:
         ASSERT_TRUE(leaderless_ends_) << client.id;
         break;
+      case Reason::kPermissionDenied:
+        ASSERT_TRUE(projection.is_denied) << client.id;
+        ASSERT_EQ(events, projection.events.size()) << client.id;
+        break;
       default:
         FAIL() << client.id << " ended with " << model::ReasonName(client.end->reason);
     }
@@ -626,11 +637,13 @@ class World : public Streams::Sink {
       if (client.end->reason == Reason::kOk) ++tally_->ended_by_once;
       if (client.end->reason == Reason::kCompacted) ++tally_->compacted;
       if (client.end->reason == Reason::kNoLeader) ++tally_->no_leader;
+      if (client.end->reason == Reason::kPermissionDenied) ++tally_->denied;
       return;
     }
     ++tally_->to_the_end;
     const Projection projection = Project(client, history_);
     ASSERT_FALSE(projection.last) << client.id << " should have ended";
+    ASSERT_FALSE(projection.is_denied) << client.id << " should have been denied";
     ASSERT_EQ(client.last_revision(), std::max(applied_, client.start - 1)) << client.id;
   }
 
@@ -690,6 +703,7 @@ TEST(StreamsRandomTest, EveryStreamGetsExactlyItsChanges) {
   EXPECT_GT(tally.refused_starts, 600u);
   EXPECT_GT(tally.ended_by_once, 100u);
   EXPECT_GT(tally.no_leader, 10u);
+  EXPECT_GT(tally.denied, 100u);
   EXPECT_GT(tally.to_the_end, 1'000u);
 }
 

@@ -90,7 +90,7 @@ TEST_F(StreamsTest, OnceTargetSurvivesRefusedWrite) {
 // --- Permissions ------------------------------------------------------------------------------
 
 TEST_F(StreamsTest, EventsAreFilteredByNodeAcl) {
-  Watch(kOne, {Node("/a"), Subtree("/s")});
+  Watch(kOne, {Subtree("/")});
   identities_ = {{"ip", "10.0.0.1"}, kAnn};
   Watch(kTwo, {Node("/a"), Subtree("/s")});
   Change a = Set("/a");
@@ -102,8 +102,9 @@ TEST_F(StreamsTest, EventsAreFilteredByNodeAcl) {
 }
 
 TEST_F(StreamsTest, OwnerIsToldOfTheDeletionOfAHiddenNode) {
-  Watch(kOne, {Node("/s/own"), Node("/s/other")});
+  Watch(kOne, {Node("/s/own")});
   Watch(kTwo, {Subtree("/s")});
+  Watch(kThree, {Node("/s/other")});
   Change set = Set("/s/own");
   Change own = Deleted("/s/own");
   Change other = Deleted("/s/other");
@@ -113,6 +114,8 @@ TEST_F(StreamsTest, OwnerIsToldOfTheDeletionOfAHiddenNode) {
   Publish(11, {set, own, other});
   EXPECT_THAT(Take(kOne), ElementsAre("11 deleted /s/own"));
   EXPECT_THAT(Take(kTwo), IsEmpty());
+  Tick();
+  EXPECT_THAT(Take(kThree), ElementsAre("end PERMISSION_DENIED"));
 }
 
 TEST_F(StreamsTest, ChildEventsAreFilteredByParentAcl) {
@@ -124,7 +127,8 @@ TEST_F(StreamsTest, ChildEventsAreFilteredByParentAcl) {
   Change open = Created("/p/2");
   open.acl = Acl({"digest", "bob"});
   Publish(11, {hidden, open});
-  EXPECT_THAT(Take(kOne), ElementsAre("11 created /p/2"));
+  Tick();
+  EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
   EXPECT_THAT(Take(kTwo), ElementsAre("11 created /p/1 created /p/2"));
 }
 
@@ -141,7 +145,7 @@ TEST_F(StreamsTest, ChildDataNeedsReadPermissionOnTheChild) {
 
 TEST_F(StreamsTest, DeniedTargetAddsNoData) {
   // The client sees the child through the parent's ACL, but may not read the child's data.
-  Watch(kOne, {Children("/p"), WithData(Node("/p/1"))});
+  Watch(kOne, {Children("/p"), WithData(Subtree("/p"))});
   Change change = Made(ChangeKind::kCreated, "/p/1", "secret");
   change.acl = kAnnsAcl;
   Publish(11, {change});
@@ -149,8 +153,8 @@ TEST_F(StreamsTest, DeniedTargetAddsNoData) {
 }
 
 TEST_F(StreamsTest, OnceTargetSurvivesHiddenEvent) {
-  Watch(kOne, {Once(Node("/a"))});
-  Change hidden = Set("/a");
+  Watch(kOne, {Once(Subtree("/a"))});
+  Change hidden = Set("/a/hidden");
   hidden.acl = kAnnsAcl;
   Publish(11, {hidden});
   Publish(12, {Set("/a")});

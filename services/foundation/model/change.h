@@ -30,6 +30,9 @@ struct Change {
   // An ImportStat has set the Stat, so the Stat before the change cannot be derived from it. The
   // change log does not keep this field.
   bool has_imported_stat = false;
+  // By how much parent_children_revision() is below `revision`, if that fits, and otherwise 0. These
+  // four bytes would be padding, whereas a whole revision would make every change larger.
+  uint32_t parent_children_age = 0;
   std::string path;
   Stat stat;         // after the change; for kDeleted, the node's last state
   SharedBytes data;  // after the change; null for kDeleted
@@ -40,12 +43,10 @@ struct Change {
   std::shared_ptr<const Acl> parent_acl;
   // The node's namespace at this revision, or none. acl/membership.h says who may see the change.
   NamespaceId space;
-  // For a creation or a deletion, the parent's children_revision before it, or none if the parent
-  // never had a child. The change log does not keep this field.
-  Revision parent_children_revision;
 
   // The node before a change of its data or its deletion, so that the history can show a value that
-  // was written before the change log begins. Absent once a command has kept kPreviousBytesMax.
+  // was written before the change log begins. Absent once a command has kept kPreviousBytesMax,
+  // or for a deletion 128 MiB.
   struct Previous {
     SharedBytes data;
     Revision modify_revision;
@@ -57,6 +58,7 @@ struct Change {
   struct Rare {
     std::shared_ptr<const Acl> previous_acl;  // only for kAclChanged
     int64_t ttl_ms = 0;
+    Revision parent_children_revision = {};  // only if parent_children_age cannot express it
   };
   std::shared_ptr<const Rare> rare = nullptr;
 
@@ -65,6 +67,23 @@ struct Change {
   void SetRare(Rare fields) {
     const bool any = fields.previous_acl != nullptr || fields.ttl_ms != 0;
     rare = any ? std::make_shared<const Rare>(std::move(fields)) : nullptr;
+  }
+
+  // For a creation or a deletion, the parent's children_revision before it. It is none if the parent
+  // never had a child, or has gained or lost one earlier in this revision. The change log does not
+  // keep it.
+  Revision parent_children_revision() const {
+    if (parent_children_age != 0) return revision - parent_children_age;
+    return rare ? rare->parent_children_revision : Revision();
+  }
+  void SetParentChildrenRevision(Revision before) {
+    if (!before) return;
+    const uint64_t age = revision.value() - before.value();
+    if (std::in_range<uint32_t>(age)) {
+      parent_children_age = static_cast<uint32_t>(age);
+    } else {
+      rare = std::make_shared<const Rare>(Rare{previous_acl(), ttl_ms(), before});
+    }
   }
 
   // The memory charged to a window or an Outbox.

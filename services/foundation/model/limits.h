@@ -108,8 +108,8 @@ inline constexpr size_t kOutboxBytesMax = 1 * kMiB;
 inline constexpr size_t kWatchMessageBytesMax = 3 * kMiB;
 inline constexpr size_t kChangeWindowBytesMax = 16 * kMiB;
 inline constexpr size_t kChangesReadBytesMax = 1 * kMiB;
-// Data that one command has overwritten or deleted, and that its changes keep for the history.
-// The data of the first node is kept whatever its size.
+// Data that one command has overwritten, and that its changes keep for the history. The data of the
+// first node is kept whatever its size. Deletions keep more (machine/delete.cc).
 inline constexpr size_t kPreviousBytesMax = 4 * kMiB;
 
 // Queues of one server.

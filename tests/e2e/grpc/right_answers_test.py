@@ -103,12 +103,15 @@ class OneServer(SharedServerTest):
                          ("PERMISSION_DENIED", "/config/db"))
         self.watch(in_root, "/config", "SUBTREE")
 
-    def test_a_watch_above_a_namespace_ends_when_its_role_does(self):
+    def test_a_watch_above_a_namespace_ends_when_its_role_ends_or_begins(self):
         self.nobody.ask("TreeService/Create", path="/teams")
         ann = self.namespace("/teams/a", ANN)
         of_ann, of_outsider = (self.watch(one, "/teams", "SUBTREE") for one in (ann, self.nobody))
         self.operator.ask("NamespaceService/Revoke", path="/teams/a", identity=identity(ANN))
         self.assertEqual(of_ann.finish().reason, "PERMISSION_DENIED")
+        of_ann = self.watch(ann, "/teams", "SUBTREE")
+        self.grant("/teams/a", ANN, "READ")
+        self.assertEqual(of_ann.finish().reason, "COMPACTED")
         self.namespace("/teams/b", ANN)
         self.nobody.ask("TreeService/Create", path="/teams/open")
         self.assertEqual(of_outsider.read_until("events")[0]["path"], "/teams/open")

@@ -48,6 +48,7 @@ struct Expected {
 struct Projection {
   std::vector<Expected> events;
   std::optional<model::Revision> last;  // the revision in which the last `once` target ends
+  bool is_denied = false;  // An ACL hides a node from the watch after the last of `events`.
 };
 
 inline bool CanRead(const model::Acl& acl, const Client& client) {
@@ -77,6 +78,13 @@ inline bool Matches(const model::WatchTarget& target, const model::Change& chang
   return false;
 }
 
+// Returns true if the watch must end at a change that matches `target` and that it may not see.
+inline bool Hides(const model::WatchTarget& target, const model::Change& change,
+                  const Client& client) {
+  return target.kind == model::WatchTarget::Kind::kChildren || change.path == target.path ||
+         (change.previous_acl() != nullptr && CanRead(*change.previous_acl(), client));
+}
+
 inline Projection Project(const Client& client,
                           const std::vector<std::shared_ptr<const model::ChangeBatch>>& history) {
   Projection projection;
@@ -92,6 +100,8 @@ inline Projection Project(const Client& client,
         const bool children = target->kind == model::WatchTarget::Kind::kChildren;
         if (!Matches(*target, change) ||
             !CanRead(children ? *change.parent_acl : *change.acl, client)) {
+          projection.is_denied = Matches(*target, change) && Hides(*target, change, client);
+          if (projection.is_denied) return projection;
           ++target;
           continue;
         }
