@@ -643,7 +643,8 @@ func TestAclDenied(t *testing.T) {
 		Path: node, Acl: []*pandov1.AclEntry{everything}}))(t)
 	request := &pandov1.WatchRequest{Targets: []*pandov1.WatchTarget{pando.WatchNode(node)}}
 	hers := must(ann.Watch(t.Context(), request))(t)
-	others := must(anybody.Watch(t.Context(), request))(t)
+	failed(t, second(anybody.Watch(t.Context(), request)), pando.PermissionDenied)
+	others := must(anybody.Watch(t.Context(), watchOf(pando.WatchSubtree(w.root))))(t)
 	_, err := anybody.Set(t.Context(), &pandov1.SetRequest{Path: node})
 	if denied := failed(t, err, pando.PermissionDenied); denied.Path() != node ||
 		denied.MaybeApplied() {

@@ -517,7 +517,8 @@ class ScenariosTest {
             .setPermissions(0b11111);
     ann.create(CreateRequest.newBuilder().setPath(node).addAcl(everything).build());
     Watch hers = ann.watch(Watch.node(node));
-    Watch others = anybody.watch(Watch.node(node));
+    assertThrows(PandoException.PermissionDenied.class, () -> anybody.watch(Watch.node(node)));
+    Watch others = anybody.watch(Watch.subtree(world.root));
     var denied =
         assertThrows(PandoException.PermissionDenied.class, () -> anybody.set(node, NOTHING));
     assertEquals(node, denied.path());
