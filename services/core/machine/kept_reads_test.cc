@@ -83,6 +83,18 @@ TEST_F(KeptReads, ManySessionsLoseTheOldestDataAndFreeItWhenTheyEnd) {
   EXPECT_TRUE(Read(sessions[1], 1).ok());
 }
 
+TEST_F(KeptReads, LargeReadsDisplaceNoSmallOne) {
+  Create("/small", "work");
+  Create("/job", std::string(model::kKeptDataBytesMax, 'x'));
+  const model::SessionId worker = Open();
+  ASSERT_TRUE(Read(worker, 1, {"/small"}).ok());
+  for (size_t i = 0; i <= model::kKeptDataOfAllBytesMax / model::kKeptDataBytesMax; ++i) {
+    ASSERT_TRUE(Read(Open(), 1).ok());
+    if (i <= model::kKeptDataOfSessionBytesMax / model::kKeptDataBytesMax) Read(worker, 2 + i);
+  }
+  EXPECT_TRUE(Read(worker, 1, {"/small"}).ok());
+}
+
 class KeptReadsOfAnUpgrade : public KeptReads {
  protected:
   KeptReadsOfAnUpgrade() : KeptReads(model::kKeptDataVersion - 1) {}

@@ -269,14 +269,22 @@ void State::EraseKeptReply(model::SessionId id, model::RequestId request) {
 void State::LimitKeptData(model::SessionId id) {
   const session::Session& session = sessions_.at(id);
   while (session.kept_data_bytes > model::kKeptDataOfSessionBytesMax) {
-    const auto oldest = std::ranges::find_if(session.kept, [](const auto& kept) {
-      return codec::KeptDataOf(kept.second.reply).has_value();
+    const auto oldest = std::ranges::find_if(session.kept, [this](const auto& kept) {
+      const std::optional<codec::KeptData> data = codec::KeptDataOf(kept.second.reply);
+      return data && &PoolFor(data->bytes) == &large_data_;
     });
+    if (oldest == session.kept.end()) break;
     DropKeptData({id, oldest->first});
   }
-  while (kept_data_bytes_ > model::kKeptDataOfAllBytesMax) {
-    DropKeptData(replies_with_data_.begin()->second);
+  for (const KeptDataPool* pool : {&small_data_, &large_data_}) {
+    while (pool->bytes > model::kKeptDataOfAllBytesMax) DropKeptData(pool->replies.begin()->second);
   }
+}
+
+// All the replies that one session can keep fit the pool of small data.
+State::KeptDataPool& State::PoolFor(size_t data_bytes) {
+  constexpr size_t kSmallBytesMax = model::kKeptDataOfAllBytesMax / model::kKeptRepliesMax;
+  return data_bytes <= kSmallBytesMax ? small_data_ : large_data_;
 }
 
 void State::DropKeptData(codec::KeptReplyName name) {

@@ -229,6 +229,12 @@ class State {
   bool ApplyNode(std::string_view key, std::optional<std::string_view> value);
   bool ApplyAcl(codec::AclId id, std::optional<std::string_view> value);
   bool ApplySession(model::SessionId id, std::optional<std::string_view> value);
+  // Kept replies that include the data of their reads.
+  struct KeptDataPool {
+    absl::btree_map<model::Revision, codec::KeptReplyName> replies;
+    size_t bytes = 0;  // of that data
+  };
+  KeptDataPool& PoolFor(size_t data_bytes);
   void DropKeptData(codec::KeptReplyName name);
   bool ApplyKeptReply(codec::KeptReplyName name, std::optional<std::string_view> value);
   bool ApplyClient(model::SessionId id, std::optional<std::string_view> value);
@@ -279,10 +285,10 @@ class State {
   absl::btree_set<std::pair<int64_t, std::string>> high_sequences_;
   size_t ephemerals_ = 0;
   size_t index_bytes_ = 0;       // memory of the ACLs, and of the paths in indexes
-  size_t kept_reply_bytes_ = 0;  // without kept_data_bytes_, which has a limit of its own
-  size_t kept_data_bytes_ = 0;
-  // The kept replies that include the data of their reads, by their revisions.
-  absl::btree_map<model::Revision, codec::KeptReplyName> replies_with_data_;
+  size_t kept_reply_bytes_ = 0;  // without the data of their reads, which has limits of its own
+  // Small and large data are kept apart, so that a few large reads do not displace many small ones.
+  KeptDataPool small_data_;
+  KeptDataPool large_data_;
   size_t client_bytes_ = 0;
   std::shared_ptr<const model::Namespaces> namespaces_ = std::make_shared<model::Namespaces>();
   absl::btree_map<model::NamespaceId, int64_t> sessions_by_namespace_;

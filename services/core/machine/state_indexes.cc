@@ -261,8 +261,9 @@ bool State::ApplyKeptReply(codec::KeptReplyName name, std::optional<std::string_
     if (const std::optional<codec::KeptData> data = codec::KeptDataOf(found->second.reply)) {
       bytes -= data->bytes;
       session.kept_data_bytes -= data->bytes;
-      kept_data_bytes_ -= data->bytes;
-      replies_with_data_.erase(data->revision);
+      KeptDataPool& pool = PoolFor(data->bytes);
+      pool.bytes -= data->bytes;
+      pool.replies.erase(data->revision);
     }
     session.kept_bytes -= bytes;
     kept_reply_bytes_ -= KeptReplyBytes(bytes);
@@ -275,8 +276,9 @@ bool State::ApplyKeptReply(codec::KeptReplyName name, std::optional<std::string_
   if (const std::optional<codec::KeptData> data = codec::KeptDataOf(kept.reply)) {
     bytes -= data->bytes;
     session.kept_data_bytes += data->bytes;
-    kept_data_bytes_ += data->bytes;
-    if (!replies_with_data_.emplace(data->revision, name).second) return false;
+    KeptDataPool& pool = PoolFor(data->bytes);
+    pool.bytes += data->bytes;
+    if (!pool.replies.emplace(data->revision, name).second) return false;
   }
   session.kept_bytes += bytes;
   kept_reply_bytes_ += KeptReplyBytes(bytes);
