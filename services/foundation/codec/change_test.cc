@@ -29,25 +29,24 @@ model::Change AnyChange(model::Revision revision, base::Rng* rng) {
     return std::make_shared<const model::Acl>(
         model::Acl{{model::kRead, {"sasl", std::to_string(rng->Below(3))}}});
   };
-  model::Change change{revision,
-                       static_cast<model::ChangeKind>(rng->Between(1, 4)),
-                       std::nullopt,
-                       "/" + std::to_string(rng->Below(4)),
-                       {earlier(),
-                        earlier(),
-                        earlier(),
-                        {number()},
-                        {number()},
-                        number(),
-                        number(),
-                        number(),
-                        model::SessionId(AnyNumber(rng)),
-                        number(),
-                        number()},
-                       AnyData(rng),
-                       acl(),
-                       acl(),
-                       model::NamespaceId(rng->Below(3))};
+  model::Change change{.revision = revision,
+                       .kind = static_cast<model::ChangeKind>(rng->Between(1, 4)),
+                       .path = "/" + std::to_string(rng->Below(4)),
+                       .stat = {earlier(),
+                                earlier(),
+                                earlier(),
+                                {number()},
+                                {number()},
+                                number(),
+                                number(),
+                                number(),
+                                model::SessionId(AnyNumber(rng)),
+                                number(),
+                                number()},
+                       .data = AnyData(rng),
+                       .acl = acl(),
+                       .parent_acl = acl(),
+                       .space = model::NamespaceId(rng->Below(3))};
   if (rng->Chance(500)) change.previous = {model::SharedBytes(AnyData(rng)), earlier(), {number()}};
   if (rng->Chance(300)) change.SetRare({.previous_acl = acl()});
   if (rng->Chance(800)) change.node_kind = static_cast<model::NodeKind>(rng->Below(4));

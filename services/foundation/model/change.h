@@ -30,8 +30,8 @@ struct Change {
   // An ImportStat has set the Stat, so the Stat before the change cannot be derived from it. The
   // change log does not keep this field.
   bool has_imported_stat = false;
-  // By how much parent_children_revision() is below `revision`, if that fits, and otherwise 0. These
-  // four bytes would be padding, whereas a whole revision would make every change larger.
+  // By how much parent_children_revision() is below `revision`, if that fits, and otherwise 0.
+  // These four bytes would be padding, whereas a whole revision would make every change larger.
   uint32_t parent_children_age = 0;
   std::string path;
   Stat stat;         // after the change; for kDeleted, the node's last state
@@ -69,9 +69,9 @@ struct Change {
     rare = any ? std::make_shared<const Rare>(std::move(fields)) : nullptr;
   }
 
-  // For a creation or a deletion, the parent's children_revision before it. It is none if the parent
-  // never had a child, or has gained or lost one earlier in this revision. The change log does not
-  // keep it.
+  // For a creation or a deletion, the parent's children_revision before it. It is none if the
+  // parent never had a child, or has gained or lost one earlier in this revision. The change log
+  // does not keep it.
   Revision parent_children_revision() const {
     if (parent_children_age != 0) return revision - parent_children_age;
     return rare ? rare->parent_children_revision : Revision();

@@ -52,16 +52,15 @@ ChangeBatches SomeBatches() {
   const auto acl = std::make_shared<const model::Acl>(model::OpenAcl());
   const model::Stat stat{
       model::Revision(4), batch->revision, model::Revision(4), {990}, {1'000}, 2};
-  batch->changes.push_back({batch->revision,
-                            model::ChangeKind::kDataChanged,
-                            std::nullopt,
-                            "/a",
-                            stat,
-                            "data",
-                            acl,
-                            acl,
-                            model::NamespaceId(3),
-                            {{model::SharedBytes("old"), model::Revision(5), {995}}}});
+  batch->changes.push_back({.revision = batch->revision,
+                            .kind = model::ChangeKind::kDataChanged,
+                            .path = "/a",
+                            .stat = stat,
+                            .data = "data",
+                            .acl = acl,
+                            .parent_acl = acl,
+                            .space = model::NamespaceId(3),
+                            .previous = {{model::SharedBytes("old"), model::Revision(5), {995}}}});
   batch->time = {1'000};
   batch->author = {"digest:ann", model::SessionId(6), "app"};
   return {batch};

@@ -405,7 +405,8 @@ class Failover(harness.TestCase):
         writes = (("/n", "other"), ("/n?acl", {"acl": ["world:anyone:cdrwa"]}))
         for etag, (target, body) in zip(lost, writes, strict=True):
             console.ok("PUT", NODES + target, body)
-            self.assertEqual(console.call("PUT", NODES + target, body, {"If-Match": etag}).status, 412)
+            self.assertEqual(console.call("PUT", NODES + target, body, {"If-Match": etag}).status,
+                             412)
 
     def test_without_a_leader_it_answers_only_about_the_servers(self):
         ensemble = harness.Ensemble(self.folder)

@@ -144,14 +144,29 @@ inline std::vector<std::shared_ptr<const model::ChangeBatch>> SampleChanges() {
   const auto closed = std::make_shared<const model::Acl>(kAcl);
   auto batch = std::make_shared<model::ChangeBatch>();
   batch->revision = model::Revision(9);
-  batch->changes.push_back({batch->revision, model::ChangeKind::kCreated, std::nullopt, "/a",
-                            SampleStat(), std::string("data"), open, closed});
-  batch->changes.push_back({batch->revision, model::ChangeKind::kDeleted, std::nullopt, "/b",
-                            SampleStat(), std::nullopt, closed, open});
+  batch->changes.push_back({.revision = batch->revision,
+                            .kind = model::ChangeKind::kCreated,
+                            .path = "/a",
+                            .stat = SampleStat(),
+                            .data = std::string("data"),
+                            .acl = open,
+                            .parent_acl = closed});
+  batch->changes.push_back({.revision = batch->revision,
+                            .kind = model::ChangeKind::kDeleted,
+                            .path = "/b",
+                            .stat = SampleStat(),
+                            .data = std::nullopt,
+                            .acl = closed,
+                            .parent_acl = open});
   auto next = std::make_shared<model::ChangeBatch>();
   next->revision = model::Revision(11);
-  next->changes.push_back({next->revision, model::ChangeKind::kDataChanged, std::nullopt, "/a",
-                           SampleStat(), "", open, open});
+  next->changes.push_back({.revision = next->revision,
+                           .kind = model::ChangeKind::kDataChanged,
+                           .path = "/a",
+                           .stat = SampleStat(),
+                           .data = "",
+                           .acl = open,
+                           .parent_acl = open});
   return {batch, next};
 }
 
