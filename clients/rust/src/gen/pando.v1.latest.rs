@@ -1993,7 +1993,8 @@ pub struct ListChangesRequest {
     pub with_previous: bool,
     /// A full change log drops deletions last. This makes the list, oldest_revision and oldest_time_ms
     /// reach as far back as it has all deletions of nodes that are not ephemeral, except those of
-    /// sequential nodes in their first minute. Any other change may then be missing.
+    /// sequential nodes in their first minute, unless the same request has deleted their parent or a
+    /// command of `pando` has deleted them. Any other change may then be missing.
     #[prost(bool, tag = "12")]
     pub allow_gaps: bool,
 }
@@ -3300,9 +3301,10 @@ pub mod session_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Lists the ensemble's sessions in order of id, one page at a time. For administrators.
-        /// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list).
-        /// Ordering: see RequestHeader.consistency and min_revision; each page is read at its own
-        /// revision.
+        /// The pages together have exactly the sessions that existed at the revision of the first page.
+        /// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list),
+        /// COMPACTED (one of these sessions has ended since: list them again from the first page).
+        /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn list(
             &mut self,

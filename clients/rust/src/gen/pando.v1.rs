@@ -4066,7 +4066,7 @@ pub struct HoldRequest {
     /// Data that others see. At most 64 KiB.
     #[prost(bytes = "vec", tag = "4")]
     pub data: ::prost::alloc::vec::Vec<u8>,
-    /// How long the hold lasts without a call. The server limits it to between 1 s and 10 min.
+    /// How long the hold lasts without a new call. The server limits it to between 1 s and 10 min.
     /// 0: 10 s.
     #[prost(int64, tag = "5")]
     pub timeout_ms: i64,
@@ -4173,7 +4173,7 @@ pub mod hold_service_client {
     )]
     use tonic::codegen::*;
     use tonic::codegen::http::Uri;
-    /// HoldService keeps something for a client as long as a call is open.
+    /// HoldService keeps something for a client as long as the client repeats its call.
     #[derive(Debug, Clone)]
     pub struct HoldServiceClient<T> {
         inner: tonic::client::Grpc<T>,
@@ -4255,17 +4255,17 @@ pub mod hold_service_client {
             self
         }
         /// Waits for the lock, the leadership or the node, and then holds it. Responds when it begins to
-        /// wait, when it holds, and five times per timeout.
+        /// wait, when it holds, and after a fifth of the timeout.
         ///
-        /// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
-        /// the timeout. Within that time, repeat the request with resume_token on any server, or call
-        /// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-        /// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
-        /// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+        /// Only a new call shows that the client is alive, so a hold lasts for the timeout from the start
+        /// of its last call. Within that time, repeat the request with resume_token on any server, or call
+        /// Release. The server ends each call with UNAVAILABLE after a third of the timeout, and at the
+        /// latest after 30 s. Give each call such a deadline too: the client then leaves a silent server
+        /// in time. Waiting and resuming write nothing to the log.
         /// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
         /// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
-        /// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
-        /// reports the loss of its server as it likes, for example as INTERNAL.
+        /// PERMISSION_DENIED and UNAUTHENTICATED. Resume after any other status: a proxy reports the loss
+        /// of its server or its route as it likes, for example as INTERNAL or UNIMPLEMENTED.
         /// Ordering: linearizable.
         /// Retries: safe; a hold whose first response was lost ends after its timeout.
         pub async fn hold(
@@ -4491,13 +4491,13 @@ pub struct SessionActivity {
     pub watches: i64,
 }
 /// What one client, or all clients of one path, have asked of one server in the last ten minutes.
-/// The numbers are estimates, because a busy server samples its small requests.
+/// The numbers are exact, or lower bounds if more names were busy than the server counts.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Load {
     /// The path, or the client's address, identities and name. It is cut after 512 bytes.
     #[prost(string, tag = "1")]
     pub name: ::prost::alloc::string::String,
-    /// Number of requests. A transaction counts for the path of its largest operation.
+    /// Number of requests. Each operation of a transaction counts for its own path.
     #[prost(int64, tag = "2")]
     pub requests: i64,
     /// Size of the data and names that were read or written.
@@ -5388,7 +5388,7 @@ pub struct SessionServiceListRequest {
     /// Identifies the caller and sets what the read must see.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<RequestHeader>,
-    /// Maximum number of sessions. 0: 1,000; at most 10,000.
+    /// Maximum number of sessions, at most 50,000. 0: that many.
     #[prost(int32, tag = "2")]
     pub page_size: i32,
     /// The next_page_token of the previous page. Empty: the first page.
@@ -5667,9 +5667,10 @@ pub mod session_service_client {
             self.inner.unary(req, path, codec).await
         }
         /// Lists the ensemble's sessions in order of id, one page at a time. For administrators.
-        /// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list).
-        /// Ordering: see RequestHeader.consistency and min_revision; each page is read at its own
-        /// revision.
+        /// The pages together have exactly the sessions that existed at the revision of the first page.
+        /// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list),
+        /// COMPACTED (one of these sessions has ended since: list them again from the first page).
+        /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn list(
             &mut self,

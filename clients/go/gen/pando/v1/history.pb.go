@@ -221,7 +221,8 @@ type ListChangesRequest struct {
 	WithPrevious bool `protobuf:"varint,11,opt,name=with_previous,json=withPrevious,proto3" json:"with_previous,omitempty"`
 	// A full change log drops deletions last. This makes the list, oldest_revision and oldest_time_ms
 	// reach as far back as it has all deletions of nodes that are not ephemeral, except those of
-	// sequential nodes in their first minute. Any other change may then be missing.
+	// sequential nodes in their first minute, unless the same request has deleted their parent or a
+	// command of `pando` has deleted them. Any other change may then be missing.
 	AllowGaps     bool `protobuf:"varint,12,opt,name=allow_gaps,json=allowGaps,proto3" json:"allow_gaps,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

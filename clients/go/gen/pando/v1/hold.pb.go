@@ -1,5 +1,5 @@
 // Holds a lock, a leadership or an ephemeral node with one call, for programs that have only the
-// generated stubs. The server opens a session for the hold and renews it while the call is open.
+// generated stubs. The server opens a session for the hold, and each call renews it.
 // Any rpc can fail with INVALID_ARGUMENT, WRONG_CLUSTER, UNAUTHENTICATED, OVERLOADED, NO_SPACE or
 // NO_LEADER.
 
@@ -94,7 +94,7 @@ type HoldRequest struct {
 	Kind HoldKind `protobuf:"varint,3,opt,name=kind,proto3,enum=pando.v1.HoldKind" json:"kind,omitempty"`
 	// Data that others see. At most 64 KiB.
 	Data []byte `protobuf:"bytes,4,opt,name=data,proto3" json:"data,omitempty"`
-	// How long the hold lasts without a call. The server limits it to between 1 s and 10 min.
+	// How long the hold lasts without a new call. The server limits it to between 1 s and 10 min.
 	// 0: 10 s.
 	TimeoutMs int64 `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	// From the newest response of an earlier call with the same request. Empty: a new hold.

@@ -1,5 +1,5 @@
 // Holds a lock, a leadership or an ephemeral node with one call, for programs that have only the
-// generated stubs. The server opens a session for the hold and renews it while the call is open.
+// generated stubs. The server opens a session for the hold, and each call renews it.
 // Any rpc can fail with INVALID_ARGUMENT, WRONG_CLUSTER, UNAUTHENTICATED, OVERLOADED, NO_SPACE or
 // NO_LEADER.
 
@@ -31,20 +31,20 @@ const (
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// HoldService keeps something for a client as long as a call is open.
+// HoldService keeps something for a client as long as the client repeats its call.
 type HoldServiceClient interface {
 	// Waits for the lock, the leadership or the node, and then holds it. Responds when it begins to
-	// wait, when it holds, and five times per timeout.
+	// wait, when it holds, and after a fifth of the timeout.
 	//
-	// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
-	// the timeout. Within that time, repeat the request with resume_token on any server, or call
-	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-	// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
-	// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+	// Only a new call shows that the client is alive, so a hold lasts for the timeout from the start
+	// of its last call. Within that time, repeat the request with resume_token on any server, or call
+	// Release. The server ends each call with UNAVAILABLE after a third of the timeout, and at the
+	// latest after 30 s. Give each call such a deadline too: the client then leaves a silent server
+	// in time. Waiting and resuming write nothing to the log.
 	// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
 	// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
-	// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
-	// reports the loss of its server as it likes, for example as INTERNAL.
+	// PERMISSION_DENIED and UNAUTHENTICATED. Resume after any other status: a proxy reports the loss
+	// of its server or its route as it likes, for example as INTERNAL or UNIMPLEMENTED.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(ctx context.Context, in *HoldRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[HoldResponse], error)
@@ -96,20 +96,20 @@ func (c *holdServiceClient) Release(ctx context.Context, in *ReleaseRequest, opt
 // All implementations must embed UnimplementedHoldServiceServer
 // for forward compatibility.
 //
-// HoldService keeps something for a client as long as a call is open.
+// HoldService keeps something for a client as long as the client repeats its call.
 type HoldServiceServer interface {
 	// Waits for the lock, the leadership or the node, and then holds it. Responds when it begins to
-	// wait, when it holds, and five times per timeout.
+	// wait, when it holds, and after a fifth of the timeout.
 	//
-	// A server cannot tell a cancelled call from a broken connection, so a hold outlives its call by
-	// the timeout. Within that time, repeat the request with resume_token on any server, or call
-	// Release. Give each call a deadline of a third of the timeout: the client then leaves a silent
-	// server in time. The server ends each call after 30 s with UNAVAILABLE, because only a new call
-	// shows that a client behind a proxy is alive. Waiting and resuming write nothing to the log.
+	// Only a new call shows that the client is alive, so a hold lasts for the timeout from the start
+	// of its last call. Within that time, repeat the request with resume_token on any server, or call
+	// Release. The server ends each call with UNAVAILABLE after a third of the timeout, and at the
+	// latest after 30 s. Give each call such a deadline too: the client then leaves a silent server
+	// in time. Waiting and resuming write nothing to the log.
 	// Errors: give up after FAILED_PRECONDITION and NOT_FOUND (SESSION_EXPIRED and NO_NODE: the hold
 	// is lost), ALREADY_EXISTS (the node exists and is not ephemeral), INVALID_ARGUMENT,
-	// PERMISSION_DENIED, UNAUTHENTICATED and UNIMPLEMENTED. Resume after any other status: a proxy
-	// reports the loss of its server as it likes, for example as INTERNAL.
+	// PERMISSION_DENIED and UNAUTHENTICATED. Resume after any other status: a proxy reports the loss
+	// of its server or its route as it likes, for example as INTERNAL or UNIMPLEMENTED.
 	// Ordering: linearizable.
 	// Retries: safe; a hold whose first response was lost ends after its timeout.
 	Hold(*HoldRequest, grpc.ServerStreamingServer[HoldResponse]) error

@@ -885,12 +885,12 @@ func (x *SessionActivity) GetWatches() int64 {
 }
 
 // What one client, or all clients of one path, have asked of one server in the last ten minutes.
-// The numbers are estimates, because a busy server samples its small requests.
+// The numbers are exact, or lower bounds if more names were busy than the server counts.
 type Load struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The path, or the client's address, identities and name. It is cut after 512 bytes.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// Number of requests. A transaction counts for the path of its largest operation.
+	// Number of requests. Each operation of a transaction counts for its own path.
 	Requests int64 `protobuf:"varint,2,opt,name=requests,proto3" json:"requests,omitempty"`
 	// Size of the data and names that were read or written.
 	Bytes         int64 `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`

@@ -532,7 +532,7 @@ type SessionServiceListRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the caller and sets what the read must see.
 	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Maximum number of sessions. 0: 1,000; at most 10,000.
+	// Maximum number of sessions, at most 50,000. 0: that many.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous page. Empty: the first page.
 	PageToken     []byte `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`

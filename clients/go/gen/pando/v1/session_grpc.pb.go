@@ -64,9 +64,10 @@ type SessionServiceClient interface {
 	// Retries: safe; fails with SESSION_EXPIRED if the session was already closed.
 	Close(ctx context.Context, in *CloseRequest, opts ...grpc.CallOption) (*CloseResponse, error)
 	// Lists the ensemble's sessions in order of id, one page at a time. For administrators.
-	// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list).
-	// Ordering: see RequestHeader.consistency and min_revision; each page is read at its own
-	// revision.
+	// The pages together have exactly the sessions that existed at the revision of the first page.
+	// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list),
+	// COMPACTED (one of these sessions has ended since: list them again from the first page).
+	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	List(ctx context.Context, in *SessionServiceListRequest, opts ...grpc.CallOption) (*SessionServiceListResponse, error)
 }
@@ -164,9 +165,10 @@ type SessionServiceServer interface {
 	// Retries: safe; fails with SESSION_EXPIRED if the session was already closed.
 	Close(context.Context, *CloseRequest) (*CloseResponse, error)
 	// Lists the ensemble's sessions in order of id, one page at a time. For administrators.
-	// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list).
-	// Ordering: see RequestHeader.consistency and min_revision; each page is read at its own
-	// revision.
+	// The pages together have exactly the sessions that existed at the revision of the first page.
+	// Errors: PERMISSION_DENIED, BEHIND, INVALID_ARGUMENT (a page token of a different list),
+	// COMPACTED (one of these sessions has ended since: list them again from the first page).
+	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	List(context.Context, *SessionServiceListRequest) (*SessionServiceListResponse, error)
 	mustEmbedUnimplementedSessionServiceServer()
