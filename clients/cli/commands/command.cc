@@ -21,9 +21,9 @@ const std::map<std::string, Format> kFormats = {
     {"table", Format::kTable}, {"json", Format::kJson}, {"raw", Format::kRaw}};
 
 constexpr char kMainFooter[] = R"(
-Exit status: 0 all that was asked is done; 1 refused by the server or by the local disk, or done only
-in part; 2 invalid usage; 69 no server answered within --timeout; 75 the response was lost, and the
-write was applied or may have been, so do not simply repeat it.
+Exit status: 0 all that was asked is done; 1 refused by the server or by the local disk, or done
+only in part; 2 invalid usage; 69 no server answered within --timeout; 75 the response was lost, and
+the write was applied or may have been, so do not simply repeat it.
 
 Servers: commands use one of --endpoints at a time. They switch to the next one at once if a server
 refuses the connection, cannot serve, or belongs to another cluster. They also switch if a server
