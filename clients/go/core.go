@@ -171,7 +171,8 @@ func (s *core) attach(ctx context.Context, moving *move) (_ *link, err error) {
 	} else if link.credentials, err = s.askForCredentials(ctx); err != nil {
 		return nil, err
 	}
-	if link.connection, err = s.options.dial(s.endpoints.get(), link.credentials.tls); err != nil {
+	link.connection, err = s.options.dial(s.endpoints.get(), link.credentials.tls, link.addAlarm)
+	if err != nil {
 		return nil, noServer("%v", err)
 	}
 	link.tree = pandov1.NewTreeServiceClient(link.connection)

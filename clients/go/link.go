@@ -45,6 +45,7 @@ type link struct {
 // attach opens the Pipeline, which moves the session to this server: from then on, nothing that the
 // session has sent to other servers takes effect.
 func (l *link) attach() (err error) {
+	l.alarm = newPipelineAlarm(l)
 	if l.pipeline, err = l.tree.Pipeline(l.sign(l.ctx)); err != nil {
 		return err
 	}
@@ -81,7 +82,6 @@ func (l *link) why(err error) error {
 // serve runs the streams until the first of them fails, and returns its error.
 func (l *link) serve() error {
 	defer l.close()
-	l.alarm = newPipelineAlarm(l)
 	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
 	if !l.session.options.OrderedEndpoints {
 		parts = append(parts, l.rebalance)
@@ -121,7 +121,7 @@ func (l *link) send() error {
 		request.Header.FirstOutstandingRequestId = firstOutstanding
 		request.Header.Consistency = operations[0].consistency
 		request.ProtoReflect().SetUnknown(pack(operations))
-		l.alarm.expect(len(operations))
+		l.alarm.announce(len(operations))
 		if err := l.pipeline.Send(request); err != nil {
 			<-l.ctx.Done() // receive gets the error
 			return l.ctx.Err()
@@ -135,9 +135,7 @@ func (l *link) receive() error {
 	}
 	l.session.upToDate.Store(true)
 	for {
-		l.alarm.listen()
 		response, err := l.pipeline.Recv()
-		l.alarm.heard(len(response.GetResults()))
 		if err != nil {
 			return wentAway(err)
 		}

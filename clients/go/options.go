@@ -137,8 +137,10 @@ func exceptHeartbeats(intercept grpc.StreamClientInterceptor) grpc.StreamClientI
 	}
 }
 
-// dial connects to an endpoint's address. TLS checks the certificate against its name.
-func (o Options) dial(to endpoint, config *tls.Config) (*grpc.ClientConn, error) {
+// dial connects to an endpoint's address. TLS checks the certificate against its name. The
+// interceptors `inner` run between the program's and the network.
+func (o Options) dial(to endpoint, config *tls.Config, inner ...grpc.StreamClientInterceptor) (
+	*grpc.ClientConn, error) {
 	if to.problem != "" {
 		return nil, errors.New(to.problem)
 	}
@@ -155,7 +157,7 @@ func (o Options) dial(to endpoint, config *tls.Config) (*grpc.ClientConn, error)
 			return new(net.Dialer).DialContext(ctx, "tcp", to.address)
 		}),
 		grpc.WithChainUnaryInterceptor(o.UnaryInterceptors...),
-		grpc.WithChainStreamInterceptor(streams...),
+		grpc.WithChainStreamInterceptor(append(streams, inner...)...),
 		grpc.WithTransportCredentials(transport),
 		grpc.WithNoProxy(),
 		grpc.WithDisableRetry(),

@@ -40,6 +40,21 @@ func TestSilentPipeline(t *testing.T) {
 	same(t, must(session.Set(ctx, &pandov1.SetRequest{Path: w.root}))(t).Stat.Version, 1)
 }
 
+func TestABlockedInterceptorIsNoSilentServer(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	var blocks atomic.Bool
+	session := w.connect(pando.Options{SessionTimeout: 4 * time.Second,
+		StreamInterceptors: onPipeline(func(*pandov1.PipelineRequest) {
+			if blocks.Swap(false) {
+				time.Sleep(7 * time.Second)
+			}
+		})})
+	lock := must(session.Lock(ctx, w.root, exclusive))(t)
+	blocks.Store(true)
+	check(t, session.Sync(ctx))
+	same(t, lock.Held(), true)
+}
+
 func TestSilentCalls(t *testing.T) {
 	w, ctx := newWorld(t), within(t, 2*patience)
 	other := w.connect(pando.Options{})

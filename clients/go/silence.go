@@ -37,13 +37,15 @@ func (l *silenceLimit) reset() { l.doublings.Store(0) }
 
 // pipelineAlarm ends a link whose Pipeline owes results and stays silent. It also counts the
 // operations whose callers have given up. It does not run while a response waits for the watches,
-// which have a limit of their own. It is safe for concurrent use.
+// which have a limit of their own, or while a program's interceptor holds a message up, because
+// that one would also hold up the next link. It is safe for concurrent use.
 type pipelineAlarm struct {
 	least time.Duration
 	limit *silenceLimit
 	timer *time.Timer
 
 	mutex     sync.Mutex
+	announced int // operations that have not passed the program's interceptors yet
 	owed      int
 	listening bool
 }
@@ -59,14 +61,49 @@ func newPipelineAlarm(l *link) *pipelineAlarm {
 	return a
 }
 
-// expect notes that so many operations are being sent.
-func (a *pipelineAlarm) expect(count int) {
+// addAlarm is the innermost interceptor of the link's streams.
+func (l *link) addAlarm(ctx context.Context, stream *grpc.StreamDesc, on *grpc.ClientConn,
+	method string, next grpc.Streamer, options ...grpc.CallOption) (grpc.ClientStream, error) {
+	opened, err := next(ctx, stream, on, method, options...)
+	if err != nil || method != pandov1.TreeService_Pipeline_FullMethodName {
+		return opened, err
+	}
+	return alarmedStream{opened, l.alarm}, nil
+}
+
+type alarmedStream struct {
+	grpc.ClientStream
+	alarm *pipelineAlarm
+}
+
+func (s alarmedStream) SendMsg(message any) error {
+	s.alarm.expect()
+	return s.ClientStream.SendMsg(message)
+}
+
+func (s alarmedStream) RecvMsg(message any) error {
+	s.alarm.listen()
+	err := s.ClientStream.RecvMsg(message)
+	response, _ := message.(*pandov1.PipelineResponse)
+	s.alarm.heard(len(response.GetResults()))
+	return err
+}
+
+// announce notes that the next message has so many operations.
+func (a *pipelineAlarm) announce(count int) {
 	a.mutex.Lock()
 	defer a.mutex.Unlock()
-	if a.listening && a.owed == 0 {
+	a.announced += count
+}
+
+// expect notes that the announced operations are being sent.
+func (a *pipelineAlarm) expect() {
+	a.mutex.Lock()
+	defer a.mutex.Unlock()
+	if a.listening && a.owed == 0 && a.announced > 0 {
 		a.timer.Reset(a.limit.of(a.least))
 	}
-	a.owed += count
+	a.owed, a.announced = a.owed+a.announced, 0
 }
 
 // listen notes that the link begins to wait for the next response.
