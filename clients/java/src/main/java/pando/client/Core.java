@@ -162,8 +162,10 @@ final class Core implements Lease {
 
   /** Returns a link that is not attached. Throws if the endpoint has no usable address. */
   Link dial(Endpoint endpoint, Credentials credentials, Watches served) {
+    var interceptors = new ProgramInterceptors(options.interceptors, loop);
     return new Link(
-        options.channel(endpoint, credentials.security, loop),
+        options.channel(endpoint, credentials.security, loop, interceptors),
+        interceptors::unhinderedNanos,
         new Signer(options, credentials.identities, () -> token),
         this,
         loop,

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import pando.v1.ResponseHeader;
 import pando.v1.TreeServiceGrpc;
 import pando.v1.WatchManyRequest;
@@ -34,6 +35,9 @@ final class Link {
   private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
+
+  /** Is like System.nanoTime, but stands still while a program's interceptor runs. */
+  final LongSupplier clock;
 
   private final ManagedChannel connection;
   private final Channel channel;
@@ -52,11 +56,13 @@ final class Link {
 
   Link(
       ManagedChannel connection,
+      LongSupplier clock,
       ClientInterceptor signer,
       Lease lease,
       Loop loop,
       Watches watches) {
     this.connection = connection;
+    this.clock = clock;
     channel = ClientInterceptors.intercept(connection, signer);
     this.lease = lease;
     this.loop = loop;

@@ -101,7 +101,8 @@ public final class Options {
   }
 
   /** Throws {@link PandoException.Unavailable} if the endpoint has no usable address. */
-  ManagedChannel channel(Endpoint endpoint, Security security, Executor executor) {
+  ManagedChannel channel(
+      Endpoint endpoint, Security security, Executor executor, ProgramInterceptors own) {
     if (endpoint.problem() != null) {
       throw PandoException.unavailable(endpoint.problem());
     }
@@ -109,7 +110,7 @@ public final class Options {
       return channelBuilder(endpoint.address(), security)
           .overrideAuthority(
               security.serverName() != null ? security.serverName() : endpoint.name())
-          .intercept(new ProgramInterceptors(interceptors, executor))
+          .intercept(own)
           .executor(executor)
           .build();
     } catch (RuntimeException malformed) {

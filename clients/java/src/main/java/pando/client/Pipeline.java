@@ -31,7 +31,7 @@ final class Pipeline {
   private final CompletableFuture<ResponseHeader> attached = new CompletableFuture<>();
   private boolean serving;
   private int owed; // results, also for operations whose callers have given up
-  private long silentSince; // a time of System.nanoTime; valid while results are owed
+  private long silentSince; // a time of the link's clock; valid while results are owed
   private Loop.Timer check; // null: none is scheduled
 
   Pipeline(
@@ -76,7 +76,7 @@ final class Pipeline {
 
   private void expect(int results) {
     if (owed == 0) {
-      silentSince = System.nanoTime();
+      silentSince = link.clock.getAsLong();
     }
     owed += results;
     if (check == null) {
@@ -92,7 +92,7 @@ final class Pipeline {
     }
     Duration least = lease.timeout().dividedBy(2);
     Duration most = limit.of(least);
-    Duration left = most.minusNanos(System.nanoTime() - silentSince);
+    Duration left = most.minusNanos(link.clock.getAsLong() - silentSince);
     if (left.isPositive()) {
       // An answer may reset the limit meanwhile.
       check = loop.schedule(left.compareTo(least) < 0 ? left : least, this::checkSilence);
@@ -117,7 +117,7 @@ final class Pipeline {
   private void receive(PipelineResponse response) {
     if (attached.isDone()) {
       owed -= response.getResultsCount();
-      silentSince = System.nanoTime();
+      silentSince = link.clock.getAsLong();
       limit.reset();
       link.hold(response.getHeader(), () -> answer(response), lost -> {});
     } else {

@@ -22,7 +22,11 @@ final class ProgramInterceptors implements ClientInterceptor {
   private final List<ClientInterceptor> interceptors;
   private final Executor responses;
   // The session's limits on calls and on messages in flight bound its queue.
-  private final Executor thread = Callbacks.serial(Integer.MAX_VALUE);
+  private final Executor serial = Callbacks.serial(Integer.MAX_VALUE);
+  private final Executor thread = task -> serial.execute(() -> runTimed(task));
+  // Guarded by this.
+  private long spentNanos; // in the tasks that have ended
+  private Long runningSince; // a time of System.nanoTime; null: no task runs
 
   ProgramInterceptors(List<ClientInterceptor> interceptors, Executor responses) {
     this.interceptors = interceptors;
@@ -40,6 +44,28 @@ final class ProgramInterceptors implements ClientInterceptor {
     }
     Channel intercepted = ClientInterceptors.interceptForward(next, interceptors);
     return new Call<>(() -> intercepted.newCall(method, options.withExecutor(thread)));
+  }
+
+  /**
+   * Returns a time that stands still while an interceptor runs. One that blocks must not look like
+   * a silent server, because it would also block the next link, which would cost the session.
+   */
+  synchronized long unhinderedNanos() {
+    return (runningSince == null ? System.nanoTime() : runningSince) - spentNanos;
+  }
+
+  private void runTimed(Runnable task) {
+    synchronized (this) {
+      runningSince = System.nanoTime();
+    }
+    try {
+      task.run();
+    } finally {
+      synchronized (this) {
+        spentNanos += System.nanoTime() - runningSince;
+        runningSince = null;
+      }
+    }
   }
 
   /** Its fields are used by the interceptors' thread only. */
