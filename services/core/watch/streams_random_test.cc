@@ -689,7 +689,7 @@ class World : public Streams::Sink {
 
 TEST(StreamsRandomTest, EveryStreamGetsExactlyItsChanges) {
   Tally tally;
-  for (uint64_t seed = 1; seed <= 150; ++seed) {
+  for (uint64_t seed = 1; seed <= 190; ++seed) {
     SCOPED_TRACE(absl::StrCat("seed ", seed));
     World(seed, /*multiplexes=*/false, &tally).Run(600);
     if (HasFailure()) return;

@@ -84,7 +84,7 @@ TEST_F(Cluster, DigestHonorsMinRevision) {
   const io::RequestBatch batch = NextRequests();
   EXPECT_TRUE(std::holds_alternative<io::GetDigest>(batch.requests[0].body));
   EXPECT_EQ(batch.requests[0].min_revision, model::Revision(9));
-  EXPECT_EQ(batch.requests[0].consistency, io::Consistency::kLocal);
+  EXPECT_EQ(batch.requests[0].consistency, io::Consistency::kWhileServing);
   Answer(batch, {ReplyOf(model::DigestResult{.revision = model::Revision(10), .digest = 11})});
   EXPECT_TRUE(status.get().ok());
   EXPECT_EQ(response.revision(), 10);

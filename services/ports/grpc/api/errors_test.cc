@@ -65,6 +65,7 @@ TEST(Errors, EveryReasonHasDocumentedCodeAndName) {
       {v1::REASON_TIMEOUT, grpc::DEADLINE_EXCEEDED},
       {v1::REASON_WRONG_CLUSTER, grpc::FAILED_PRECONDITION},
       {v1::REASON_CONFIG_IN_PROGRESS, grpc::FAILED_PRECONDITION},
+      {v1::REASON_RESPONSE_LOST, grpc::DATA_LOSS},
   };
   ASSERT_EQ(kPromised.size(), static_cast<size_t>(v1::Reason_MAX));
   for (const auto& [reason, code] : kPromised) {

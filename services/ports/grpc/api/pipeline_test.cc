@@ -151,7 +151,7 @@ TEST_F(Pipeline, HeaderAppliesToOneMessage) {
   Write(Gets({2}));
   batch = NextRequests();
   EXPECT_EQ(batch.requests[0].min_revision, model::Revision());
-  EXPECT_EQ(batch.requests[0].consistency, io::Consistency::kLocal);
+  EXPECT_EQ(batch.requests[0].consistency, io::Consistency::kWhileServing);
   AnswerAll(batch);
   EXPECT_THAT(ReadIds(2), ElementsAre(1, 2));
 }

@@ -74,7 +74,7 @@ TEST(Translate, HeaderKeepsEveryField) {
   EXPECT_EQ(header.min_revision, Revision(9));
   EXPECT_EQ(header.consistency, io::Consistency::kLinearizable);
   ASSERT_TRUE(FromProto(v1::RequestHeader(), model::ClusterId(5), &header).ok());
-  EXPECT_EQ(header.consistency, io::Consistency::kLocal);
+  EXPECT_EQ(header.consistency, io::Consistency::kWhileServing);
 }
 
 TEST(Translate, HeaderIsValidated) {
