@@ -76,8 +76,8 @@ class Basics(EnsembleTest):
 
         front = proxies.Front(follower.ports[0], link)
         self.addCleanup(front.close)
-        done = follower.pando("ls", "/", "--min-revision", 1 << 40, "--endpoints", front.endpoint,
-                              "--timeout", "8s", check=False)
+        done = follower.pando("ls", "/", "--stale", "--min-revision", 1 << 40,
+                              "--endpoints", front.endpoint, "--timeout", "8s", check=False)
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
         self.assertIn("(BEHIND)", done.stderr)
 
@@ -226,7 +226,7 @@ class Failover(EnsembleTest):
         harness.wait_until(lambda: survivor.http("/readyz")[0] == 503, "it stops serving")
         done = survivor.pando_gives_up(r"\(NO_LEADER\)", "create", "/lost")
         self.assertEqual(done.returncode, UNREACHABLE, done.stderr)
-        self.assertEqual(survivor.pando("ls", "/").stdout, "", "reads must still work")
+        self.assertEqual(survivor.pando("ls", "/", "--stale").stdout, "")
         one.start()
         self.ensemble.leader()
         self.assertEqual(survivor.pando("ls", "--linearizable", "/").stdout, "")
