@@ -3,5 +3,5 @@
 
 FUZZ(bytes) {
   pando::fuzz::ComesBack<pando::model::Reply>(bytes, pando::codec::DecodeReply,
-                                              pando::codec::EncodeReply);
+                                              pando::codec::EncodeReplyWithData);
 }
