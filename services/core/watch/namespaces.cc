@@ -136,7 +136,8 @@ void Streams::EndWatchesAbove(const model::Namespace* before, const model::Names
                                         .path = top,
                                         .detail = "the caller may now read a namespace whose "
                                                   "changes the watch has left out: read the state "
-                                                  "again"});
+                                                  "again",
+                                        .oldest = applied_ + 1});
       affected->insert(stream->id);
     }
   }
