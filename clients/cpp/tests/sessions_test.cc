@@ -242,7 +242,7 @@ TEST_F(Sessions, AclDenied) {
   everything->set_permissions(0b11111);
   Must(ann->Create(create));
   const auto hers = Must(ann->Watch({WatchNode(node)}));
-  const auto others = Must(anybody->Watch({WatchNode(node)}));
+  const auto others = Must(anybody->Watch({WatchSubtree(root_)}));
   const auto denied = anybody->Set(SetOf(node));
   EXPECT_THAT(denied, FailedWith(Reason::kPermissionDenied));
   EXPECT_EQ(PathOf(denied.status()), node);

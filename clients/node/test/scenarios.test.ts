@@ -414,7 +414,7 @@ test("acl_denied", async () => {
   const acl = [{ identity: { scheme: "auth", id: "" }, permissions: 0b11111 }];
   await ann.create(path, "x", { acl });
   const hers = await ann.watch(node(path));
-  const others = await anybody.watch(node(path));
+  const others = await anybody.watch(subtree(world.root));
   const denied = await failure(PermissionDeniedError, anybody.set(path, "y"));
   assert.equal(denied.path, path);
   assert.equal(denied.maybeApplied, false);

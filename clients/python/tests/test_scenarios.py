@@ -416,7 +416,7 @@ def test_acl_denied(connect: Connect, root: str) -> None:
         identity=common_pb2.Identity(scheme="auth"), permissions=0b11111
     )
     node = ann.create(f"{root}/hers", b"x", acl=[everything]).path
-    watches = [session.watch(pando.watch_node(node, with_data=True)) for session in (ann, anybody)]
+    watches = [session.watch(pando.watch_subtree(root)) for session in (ann, anybody)]
     with pytest.raises(pando.PermissionDeniedError) as denied:
         anybody.set(node, b"y")
     assert denied.value.path == node

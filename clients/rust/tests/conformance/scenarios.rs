@@ -509,7 +509,7 @@ async fn acl_denied() {
     let acl = vec![AclEntry { identity, permissions: 0b11111 }];
     ann.create(CreateRequest { acl, ..create(node.clone()) }).await.unwrap();
     let mut hers = ann.watch(watching(watch_node(&node))).await.unwrap();
-    let others = anybody.watch(watching(watch_node(&node))).await.unwrap();
+    let others = anybody.watch(watching(watch_subtree(&world.root))).await.unwrap();
     let denied = failed(anybody.set(set(&node, "x")).await, Reason::PermissionDenied);
     assert!(denied.path() == node && !denied.maybe_applied(), "{denied}");
     failed(anybody.get(get(&node)).await, Reason::PermissionDenied);
