@@ -170,7 +170,7 @@ async fn lock_lost() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn place_that_may_not_be_read_is_an_error() {
+async fn place_that_may_not_be_read_is_granted() {
     let mut world = World::new().await;
     let holder = world.connect(world.options()).await;
     let waiter = world.connect(world.options()).await;
@@ -181,7 +181,7 @@ async fn place_that_may_not_be_read_is_an_error() {
     let acl = parse_acl(["world:anyone:w"]).unwrap();
     holder.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
     held.release().await.unwrap();
-    failed(soon(wait).await.unwrap(), Reason::PermissionDenied);
+    soon(wait).await.unwrap().unwrap().release().await.unwrap();
     places(&world, &holder, 0).await;
     world.end().await;
 }
