@@ -89,14 +89,13 @@ func (c *TreeCache) Listen(call func(Change)) (stop func()) { return c.listen(ca
 // Follow is like Listen, but first reports each node that exists as Created.
 func (c *TreeCache) Follow(call func(Change)) (stop func()) { return c.listen(call, true) }
 
-// Stale reports whether the copy may be out of date. That is so while the session is suspended or
-// lost, while the cache is denied access, until it has caught up afterwards, and once it has ended.
-// A stale cache can still be read.
+// Stale reports whether the copy may be out of date. That is so while the cache has no server or
+// is denied access, until it has caught up afterwards, and once it has ended. A stale cache can
+// still be read.
 func (c *TreeCache) Stale() bool {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
-	return c.ctx.Err() != nil || !c.session.upToDate.Load() || !c.session.guaranteed() ||
-		c.watch.events.finished()
+	return c.ctx.Err() != nil || !c.session.guaranteed() || c.watch.Stale()
 }
 
 // Done returns a channel that is closed when the cache no longer follows the subtree: it or the

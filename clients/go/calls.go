@@ -208,6 +208,12 @@ func (s *Session) bound(ctx context.Context) (context.Context, context.CancelFun
 // retry runs `body` until a server has answered it, or the context or the session has ended.
 func (s *core) retry(ctx context.Context, body func(ctx context.Context,
 	on grpc.ClientConnInterface, header *pandov1.RequestHeader) error) error {
+	return s.retryOnLink(ctx, func(on *link) error {
+		return body(on.sign(ctx), on.connection, s.header())
+	})
+}
+
+func (s *core) retryOnLink(ctx context.Context, body func(on *link) error) error {
 	_, bounded := ctx.Deadline()
 	var last error
 	for {
@@ -227,7 +233,7 @@ func (s *core) retry(ctx context.Context, body func(ctx context.Context,
 				return notAnswered(ctx, last)
 			}
 		}
-		err := body(link.sign(ctx), link.connection, s.header())
+		err := body(link)
 		if err == nil {
 			return nil
 		}

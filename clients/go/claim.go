@@ -3,7 +3,6 @@ package pando
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -46,7 +45,6 @@ func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) 
 	c.session = s
 	for {
 		c.id = s.claims.Add(1)
-		identities := s.lastIdentities()
 		lock, err := c.await(ctx, call)
 		if err == nil {
 			return lock, nil
@@ -63,9 +61,6 @@ func (s *core) acquire(ctx context.Context, c claim, call enter) (*Lock, error) 
 				c.name, s.explain(err))
 		case errors.Is(err, NoNode):
 			// Its place was deleted while it waited, or as soon as it was granted.
-		case denied(err) && !slices.Equal(identities, s.lastIdentities()):
-			// The ACL of the claim's place names the old identities, so the claim takes a new
-			// place.
 		default:
 			return nil, err
 		}
@@ -85,7 +80,9 @@ func (c claim) await(caller context.Context, call enter) (*Lock, error) {
 			return c.noticeBusy(err)
 		})
 		if err == nil {
-			c.session.heard(granted.GetHeader())
+			if c.session.received(ctx, granted.GetHeader()) != nil {
+				return nil, notAnswered(ctx, nil)
+			}
 			c.place = granted.GetOwnershipPath()
 			return hold(ctx, c, granted.GetFencingToken())
 		}

@@ -48,7 +48,6 @@ type core struct {
 	lease     *time.Timer   // ends the session when no server has confirmed it in time
 	claims    atomic.Int64  // the last claim_id
 	queued    atomic.Int64  // the number of Lock and Campaign rpcs in flight
-	upToDate  atomic.Bool   // not suspended, and the watches have caught up after the last outage
 	asking    atomic.Bool   // an attempt waits for its credentials
 	denials   chan struct{} // signalled when a server has denied a request
 
@@ -165,7 +164,7 @@ func (s *core) serve(link *link) error {
 
 // attach makes one attempt at the current endpoint. `moving` is nil unless a move has led to it.
 func (s *core) attach(ctx context.Context, moving *move) (_ *link, err error) {
-	link := &link{session: s}
+	link := newLink(s)
 	if moving != nil {
 		link.credentials = moving.credentials
 	} else if link.credentials, err = s.askForCredentials(ctx); err != nil {
@@ -341,7 +340,6 @@ func (s *core) setLink(link *link) {
 	}
 	s.identities = link.credentials.identities
 	if s.end == nil && s.state == "" {
-		s.upToDate.Store(true)
 		s.lineage.shutOut.Store(false)
 		s.emit(Connected, nil)
 		close(s.opened)
@@ -354,7 +352,6 @@ func (s *core) suspend(cause error) {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	if !s.closing && (s.state == Connected || s.state == Reconnected) {
-		s.upToDate.Store(false)
 		s.emit(Suspended, cause)
 	}
 }

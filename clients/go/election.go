@@ -5,12 +5,17 @@ import (
 	"context"
 	"errors"
 	"iter"
+	"sync/atomic"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
+
+// A stream that replaces a quiet one must answer within this time, or its observer is stale.
+const renewalMax = time.Second
 
 // Leadership is an election that was won. It is held, and can be lost, like a Lock.
 type Leadership struct{ *Lock }
@@ -100,6 +105,20 @@ func (s *Session) ElectionErr(path string) error {
 	return nil
 }
 
+// ObserverStale reports whether a loop over Observe at `path` may be missing a change of the
+// leader, because it has no server or no access. It also returns true if there is no such loop.
+func (s *Session) ObserverStale(path string) bool {
+	found := false
+	for loop := range s.lineage.observers.Range {
+		if o := loop.(*observer); o.denial.path == path {
+			if found = true; o.stale() {
+				return true
+			}
+		}
+	}
+	return !found
+}
+
 // lead runs the body of a loop over Leaderships.
 func (l *Leadership) lead(ctx context.Context, body func(*Leadership, error) bool) bool {
 	defer l.Resign(context.WithoutCancel(ctx))
@@ -114,7 +133,7 @@ func (l *Leadership) lead(ctx context.Context, body func(*Leadership, error) boo
 func (l *Leadership) Proclaim(ctx context.Context, data []byte) error {
 	response, err := l.claim.session.Txn().If(l.Guard()).Then(OpSet(l.claim.place, data)).send(ctx)
 	if err == nil && !response.ComparedTrue {
-		return l.deleted()
+		return deleted(l.claim.place)
 	}
 	return err
 }
@@ -151,14 +170,17 @@ func (s *Session) Leader(ctx context.Context, path string) (*pandov1.ElectionLea
 // data. Nil means that there is none. Observe continues after a failover and after a lost session,
 // with the leader at that time. It ends with an error when the context ends or the session is
 // closed. Once it has yielded, a denial of access does not end it: it keeps trying, and ElectionErr
-// returns the denial. It counts as one of the session's 500 waiting calls.
+// returns the denial. ObserverStale says whether it follows. It counts as one of the session's 500
+// waiting calls.
 func (s *Session) Observe(ctx context.Context, path string) iter.Seq2[
 	*pandov1.ElectionLeader, error] {
 	return func(yield func(*pandov1.ElectionLeader, error) bool) {
-		o := observer{request: &pandov1.ObserveRequest{Name: path}, yield: yield,
+		o := &observer{request: &pandov1.ObserveRequest{Name: path}, yield: yield,
 			denial: s.lineage.newDenial("an observer", path)}
 		s.lineage.elections.Store(o.denial, nil)
 		defer s.lineage.elections.Delete(o.denial)
+		s.lineage.observers.Store(o, nil)
+		defer s.lineage.observers.Delete(o)
 		if err := o.run(ctx, s); err != nil {
 			yield(nil, err)
 		}
@@ -170,6 +192,19 @@ type observer struct {
 	yield   func(*pandov1.ElectionLeader, error) bool
 	last    *pandov1.ObserveResponse
 	denial  *denial
+	source  atomic.Pointer[observed] // nil while there is no stream
+}
+
+// observed is the stream that an observer follows.
+type observed struct {
+	session *core
+	until   time.Time // zero while the stream is open; then, when its successor is due
+}
+
+func (o *observer) stale() bool {
+	source := o.source.Load()
+	return source == nil || !source.session.guaranteed() ||
+		!source.until.IsZero() && time.Now().After(source.until)
 }
 
 // run returns nil when the caller has left its loop.
@@ -210,6 +245,11 @@ func (o *observer) follow(ctx context.Context, session *core) error {
 		header *pandov1.RequestHeader) error {
 		o.request.Header = header
 		err := o.read(ctx, session, on)
+		if source := o.source.Load(); ctx.Err() == nil {
+			o.source.Store(nil)
+		} else if source != nil && source.until.IsZero() { // retryQuiet replaces the stream.
+			o.source.Store(&observed{session, time.Now().Add(renewalMax)})
+		}
 		if err != nil && callFailure(err).Reason == Overloaded {
 			refusal, err = callFailure(err), nil // retry would ask again almost at once
 		}
@@ -233,6 +273,7 @@ func (o *observer) read(ctx context.Context, session *core, on grpc.ClientConnIn
 		if response.GetHeader().GetRevision() < o.last.GetHeader().GetRevision() {
 			continue
 		}
+		o.source.Store(&observed{session: session})
 		changed := o.last == nil || !proto.Equal(o.last.Leader, response.Leader)
 		if o.last = response; changed && !o.yield(proto.CloneOf(response.Leader), nil) {
 			return nil

@@ -91,12 +91,6 @@ func (f *Feed[T]) finish(err error) {
 	}
 }
 
-func (f *Feed[T]) finished() bool {
-	f.mutex.Lock()
-	defer f.mutex.Unlock()
-	return f.end != nil
-}
-
 func (f *Feed[T]) notify() {
 	close(f.more)
 	f.more = make(chan struct{})

@@ -72,7 +72,7 @@ func TestRegisterBehindHiddenNode(t *testing.T) {
 	same(t, log.count("is denied access"), 0)
 }
 
-func TestAHiddenPlaceIsFollowedByItsHolderAndFailsAWaiter(t *testing.T) {
+func TestHiddenPlace(t *testing.T) {
 	w, ctx := newWorld(t), within(t, patience)
 	holder, waiter := w.connect(pando.Options{}), w.connect(pando.Options{})
 	held := must(holder.Lock(ctx, w.root, exclusive))(t)
@@ -84,6 +84,8 @@ func TestAHiddenPlaceIsFollowedByItsHolderAndFailsAWaiter(t *testing.T) {
 	check(t, holder.DeleteNode(ctx, held.OwnershipPath()))
 	receive(t, held.Lost())
 	failsWith(t, context.Cause(held.Context()), pando.NoNode)
-	failsWith(t, receive(t, waiting).err, pando.PermissionDenied)
+	granted := w.granted(waiting)
+	check(t, holder.DeleteNode(ctx, granted.OwnershipPath()))
+	receive(t, granted.Lost())
 	w.awaitPlaces(holder, 0)
 }

@@ -35,6 +35,7 @@ type lineage struct {
 	sharesData atomic.Bool  // as in the response that has opened the newest session
 	renewals   atomic.Int64 // how often its sessions have finished renewing their identities
 	elections  sync.Map     // its keys are the *denial of each loop over Leaderships or Observe
+	observers  sync.Map     // its keys are the *observer of each loop over Observe
 
 	mutex  sync.Mutex
 	newest *core                    // perhaps not open yet

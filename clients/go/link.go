@@ -6,6 +6,7 @@ import (
 	"io"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -22,13 +23,15 @@ const (
 	// before it is abandoned.
 	noLeaderPause = 200 * time.Millisecond
 	noLeaderMax   = time.Second
+	// Pause before a WatchMany is opened again that a proxy has refused.
+	proxyPause = 300 * time.Millisecond
 )
 
 var errWatchesSilent = errors.New("the stream of the watches is silent")
 
 // link is the connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
-// WatchMany stream. It ends when the first of them fails. The session then connects to the next
-// server.
+// WatchMany stream. It ends when one of the first two fails, or when a server fails the third. The
+// session then connects to the next server.
 type link struct {
 	session     *core
 	credentials credentials
@@ -38,8 +41,18 @@ type link struct {
 	ctx      context.Context
 	cancel   context.CancelCauseFunc
 	pipeline grpc.BidiStreamingClient[pandov1.PipelineRequest, pandov1.PipelineResponse]
-	attached *pandov1.ResponseHeader
 	alarm    *pipelineAlarm
+
+	unsentChecks, sentChecks *Feed[check]
+	// The responses that wait for the events that precede them. The count includes the one that
+	// release has taken, until it is passed on.
+	held      *Feed[*pandov1.PipelineResponse]
+	heldCount atomic.Int64
+}
+
+func newLink(s *core) *link {
+	return &link{session: s, unsentChecks: newFeed[check](), sentChecks: newFeed[check](),
+		held: newFeed[*pandov1.PipelineResponse]()}
 }
 
 // attach opens the Pipeline, which moves the session to this server: from then on, nothing that the
@@ -56,7 +69,6 @@ func (l *link) attach() (err error) {
 		return err
 	}
 	l.session.heard(attached.Header)
-	l.attached = attached.Header
 	return nil
 }
 
@@ -82,7 +94,7 @@ func (l *link) why(err error) error {
 // serve runs the streams until the first of them fails, and returns its error.
 func (l *link) serve() error {
 	defer l.close()
-	parts := []func() error{l.send, l.receive, l.outlast(l.beat), l.outlast(l.watch)}
+	parts := []func() error{l.send, l.receive, l.release, l.outlast(l.beat), l.outlast(l.watch)}
 	if !l.session.options.OrderedEndpoints {
 		parts = append(parts, l.rebalance)
 	}
@@ -106,6 +118,7 @@ func (l *link) serve() error {
 // unanswered go into one message.
 func (l *link) send() error {
 	for {
+		l.sendChecks()
 		operations, firstOutstanding := l.session.backlog.take()
 		if len(operations) == 0 {
 			select {
@@ -129,17 +142,34 @@ func (l *link) send() error {
 	}
 }
 
+// receive goes on reading while a response is held, because the result of a check may follow it.
 func (l *link) receive() error {
-	if err := l.session.watches.precede(l.ctx, l.attached); err != nil {
-		return err
-	}
-	l.session.upToDate.Store(true)
 	for {
 		response, err := l.pipeline.Recv()
 		if err != nil {
 			return wentAway(err)
 		}
-		if err := l.session.received(l.ctx, response.Header); err != nil {
+		if response.Results = l.takeChecks(response.Results); len(response.Results) == 0 {
+			continue
+		}
+		l.session.heard(response.Header)
+		if l.heldCount.Load() > 0 || l.session.watches.hold(response.Header) != nil {
+			l.heldCount.Add(1)
+			l.held.put(response)
+		} else if err := l.session.backlog.answer(response); err != nil {
+			return err
+		}
+	}
+}
+
+// release passes each held response on once the watches have the events that precede it.
+func (l *link) release() error {
+	for ; ; l.heldCount.Add(-1) {
+		response, err := l.held.Next(l.ctx)
+		if err != nil {
+			return err
+		}
+		if err := l.session.watches.precede(l.ctx, response.Header); err != nil {
 			return err
 		}
 		if err := l.session.backlog.answer(response); err != nil {
@@ -191,6 +221,7 @@ func (l *link) beat() error {
 			return lost("the session is over")
 		case pandov1.SessionState_SESSION_STATE_OK:
 			s.renew(sent.Add(time.Duration(response.TimeLeftMs) * time.Millisecond))
+			s.watches.noteHeartbeat(response.Header)
 			leaderLost, pause = time.Time{}, s.timeout/beatsPerTimeout
 		default:
 			if leaderLost.IsZero() {
@@ -217,22 +248,35 @@ func (l *link) watch() error {
 			return err
 		}
 		first.Header = l.session.header()
-		if err := l.watchMany(first, &limit); !errors.Is(err, errWatchesSilent) {
+		opened, err := l.watchMany(first, &limit)
+		pause := callPause
+		switch {
+		case errors.Is(err, errWatchesSilent):
+			limit.double()
+		case callFailure(err).Reason != NoServer:
+			return err
+		case !opened:
+			pause = proxyPause
+		}
+		// NoServer is the error of a proxy or of the connection. A new link would not mend the
+		// proxy's route, and a broken connection ends the Pipeline, too.
+		watches.disconnected()
+		if err := sleep(l.ctx, pause); err != nil {
 			return err
 		}
-		limit.double()
-		watches.disconnected()
 	}
 }
 
-func (l *link) watchMany(request *pandov1.WatchManyRequest, limit *silenceLimit) error {
+// watchMany runs one stream until it fails. `opened` says whether a server has answered it.
+func (l *link) watchMany(request *pandov1.WatchManyRequest, limit *silenceLimit) (
+	opened bool, _ error) {
 	var sender sync.WaitGroup
 	defer sender.Wait()
 	ctx, cancel := context.WithCancelCause(l.ctx)
 	defer cancel(nil)
 	stream, err := l.tree.WatchMany(l.sign(ctx))
 	if err != nil {
-		return err
+		return false, err
 	}
 	sender.Go(func() {
 		// If Send fails, Recv returns the error.
@@ -243,13 +287,13 @@ func (l *link) watchMany(request *pandov1.WatchManyRequest, limit *silenceLimit)
 	least := max(watchSilenceMax, l.session.timeout/2)
 	silence := time.AfterFunc(limit.of(least), func() { cancel(errWatchesSilent) })
 	defer silence.Stop()
-	for opened := false; ; opened = true {
+	for ; ; opened = true {
 		response, err := stream.Recv()
 		if errors.Is(context.Cause(ctx), errWatchesSilent) {
-			return errWatchesSilent
+			return opened, errWatchesSilent
 		}
 		if err != nil {
-			return wentAway(err)
+			return opened, wentAway(err)
 		}
 		if opened { // The opening response is small, so it does not show that large ones get through.
 			limit.reset()

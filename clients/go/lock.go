@@ -6,6 +6,7 @@ import (
 	"errors"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -26,8 +27,8 @@ type LockOptions struct {
 }
 
 // Lock is a lock that is held, until it is released or lost. It is lost when its session is lost or
-// closed, and when its node is deleted. While its server has no room for a watch of the node, it
-// asks for the node twice a second.
+// closed, and when its node is deleted. While its watch of the node has no server, it asks for the
+// node twice a second.
 type Lock struct {
 	claim  claim
 	token  int64
@@ -35,6 +36,7 @@ type Lock struct {
 	cancel context.CancelCauseFunc
 	work   context.Context // what Context returns; it ends no later than ctx
 	lost   chan struct{}
+	watch  atomic.Pointer[Watch] // of its node; nil until the first one has started
 
 	once sync.Once     // ends the lock
 	left chan struct{} // closed when its place is gone, or its session has ended
@@ -144,79 +146,73 @@ func (l *Lock) end(loss error) {
 	})
 }
 
-// watch starts a watch on the lock's node, or fails if that is gone or may not be read. It returns
-// no watch if the server has no room for one.
-func (l *Lock) watch(ctx context.Context) (*Watch, error) {
-	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
-		Targets: []*pandov1.WatchTarget{
-			{Path: l.claim.place, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
-	if err == nil {
-		if len(watch.Initial) > 0 && watch.Initial[0].GetStat().GetCreateRevision() == l.token {
-			return watch, nil
-		}
-		watch.Close() // The initial state also omits a node that the session may not read.
-	} else if !refused(err) && !errors.Is(err, Compacted) {
-		return nil, err
-	}
-	node, err := l.claim.session.Get(ctx, &pandov1.GetRequest{Path: l.claim.place, WithoutData: true})
-	switch {
-	case errors.Is(err, NoNode) || err == nil && node.Stat.CreateRevision != l.token:
-		return nil, l.deleted()
-	case refused(err) || errors.Is(err, Timeout) && ctx.Err() == nil:
-		return nil, nil
-	}
-	return nil, err
-}
-
-// awaitLoss returns why the lock was lost. It also returns when the lock is released.
-func (l *Lock) awaitLoss(watch *Watch) (err error) {
+// awaitLoss returns why the lock was lost. It also returns when the lock is released. It calls
+// `found` when a server has confirmed the node, or has no room for its watch.
+func (l *Lock) awaitLoss(found func()) error {
 	session := l.claim.session
-	for err == nil || refused(err) || errors.Is(err, Compacted) {
-		if watch != nil {
-			watch, err = nil, l.awaitDeletion(watch)
-			continue
+	ctx, cancel := context.WithCancelCause(l.ctx)
+	defer cancel(nil)
+	stale := func() bool {
+		watch := l.watch.Load()
+		return watch == nil || watch.Stale()
+	}
+	go func() { cancel(session.awaitAbsence(ctx, l.claim.place, l.token, stale, found)) }()
+	for {
+		err := l.awaitDeletion(ctx, found)
+		if !refused(err) && !errors.Is(err, Compacted) || ctx.Err() != nil {
+			return cmp.Or(session.err(), context.Cause(ctx), err)
 		}
+		found()
 		select {
 		case <-time.After(refusedPause):
 		case <-session.ended: // its holder must hear of that at once
-		case <-l.ctx.Done():
-			return nil
+		case <-ctx.Done():
 		}
-		watch, err = l.watch(l.ctx)
 	}
-	return cmp.Or(session.err(), err)
 }
 
-// awaitDeletion returns when the node is deleted or the watch ends, with the error that says which.
-func (l *Lock) awaitDeletion(watch *Watch) error {
+// awaitDeletion returns when the node is deleted or its watch fails, with the error that says which.
+func (l *Lock) awaitDeletion(ctx context.Context, found func()) error {
+	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
+		Targets: []*pandov1.WatchTarget{
+			{Path: l.claim.place, Kind: pandov1.WatchKind_WATCH_KIND_NODE}}})
+	if err != nil {
+		return err
+	}
 	defer watch.Close()
+	if len(watch.Initial) == 0 || watch.Initial[0].GetStat().GetCreateRevision() != l.token {
+		return deleted(l.claim.place)
+	}
+	l.watch.Store(watch)
+	found()
 	for {
-		event, err := watch.Next(l.ctx)
+		event, err := watch.Next(ctx)
 		if err != nil {
 			return err
 		}
 		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED {
-			return l.deleted()
+			return deleted(l.claim.place)
 		}
 	}
 }
 
-func (l *Lock) deleted() error {
-	err := failure(NoNode, codes.NotFound, "%s is not held any more: its node %s was deleted",
-		l.claim.name, l.claim.place)
-	err.Metadata = map[string]string{"path": l.claim.place}
-	return err
-}
-
+// hold begins to follow a place that was granted. It fails if that has been deleted since.
 func hold(ctx context.Context, c claim, token int64) (*Lock, error) {
 	lock := &Lock{claim: c, token: token, lost: make(chan struct{}), left: make(chan struct{})}
-	watch, err := lock.watch(ctx)
-	if err != nil {
-		return nil, err
-	}
 	lock.ctx, lock.cancel = context.WithCancelCause(context.Background())
 	lock.work = lock.ctx
-	c.session.ownHolds.change(c.name, 1)
-	go func() { lock.end(lock.awaitLoss(watch)) }()
-	return lock, nil
+	found, loss := make(chan struct{}, 1), make(chan error, 1)
+	go func() { loss <- lock.awaitLoss(func() { signal(found) }) }()
+	var err error
+	select {
+	case <-found:
+		c.session.ownHolds.change(c.name, 1)
+		go func() { lock.end(<-loss) }()
+		return lock, nil
+	case err = <-loss:
+	case <-ctx.Done():
+		err = notAnswered(ctx, nil)
+	}
+	lock.cancel(err)
+	return nil, err
 }

@@ -228,7 +228,87 @@ func TestTheFirstWatchOutlastsALostRoute(t *testing.T) {
 	events, started := session.Events(), make(chan error, 1)
 	w.ask("unroute %s", proxy)
 	go func() { started <- second(session.Watch(ctx, watchOf(pando.WatchNode(w.root)))) }()
-	until(t, events, pando.Suspended, patience)
+	time.Sleep(time.Second) // The stream has usually been refused by then.
 	w.ask("reroute %s", proxy)
 	check(t, receive(t, started))
+	same(t, events.Len(), 1) // It has never reconnected.
+}
+
+func TestWatchWithoutRoute(t *testing.T) {
+	for _, faults := range [][]string{{"unroute", "cut"}, {"silence"}} {
+		t.Run(faults[0], func(t *testing.T) { watchWithoutRoute(t, faults) })
+	}
+}
+
+func watchWithoutRoute(t *testing.T, faults []string) {
+	w, ctx := newWorld(t), within(t, patience)
+	session, proxy := w.behindFickle("WatchMany", pando.Options{SessionTimeout: 20 * time.Second})
+	other, events := w.connect(pando.Options{}), session.Events()
+	lock := must(session.Lock(ctx, w.root+"/lock", exclusive))(t)
+	kept := must(session.Lock(ctx, w.root+"/kept", exclusive))(t)
+	leadership := must(session.Campaign(ctx, w.root+"/boss", nil))(t)
+	member := must(session.Register(ctx, w.root+"/member", nil))(t)
+	w.setACL(session, kept.OwnershipPath(), hidden)
+	cache := must(session.Cache(ctx, w.root))(t)
+	watch := must(session.Watch(ctx, watchOf(pando.WatchNode(w.root))))(t)
+	same(t, cache.Stale() || watch.Stale(), false)
+	for _, fault := range faults {
+		w.ask("%s %s", fault, proxy)
+	}
+	w.commit(other, pando.OpDelete(lock.OwnershipPath()), pando.OpCreate(lock.OwnershipPath(), nil),
+		pando.OpDelete(leadership.OwnershipPath()), pando.OpDelete(member.Path()))
+	// Their responses wait for the events, and must not hold up the checks.
+	written := make(chan error, 6)
+	for range cap(written) {
+		go func() { written <- session.SetData(ctx, w.root, nil) }()
+		time.Sleep(5 * time.Millisecond)
+	}
+	began := time.Now()
+	eventually(t, "the losses are known", func() bool {
+		return !lock.Held() && !leadership.Held() && !member.Registered()
+	})
+	same(t, time.Since(began) < 20*time.Second, true) // That is before the limit on silence.
+	failsWith(t, context.Cause(lock.Context()), pando.NoNode)
+	same(t, cache.Stale() && watch.Stale() && kept.Held(), true)
+	same(t, len(written), 0)
+	w.ask("reroute %s", proxy)
+	w.ask("cut %s", proxy)
+	for range cap(written) {
+		check(t, receive(t, written))
+	}
+	eventually(t, "all follow", func() bool {
+		return !cache.Stale() && !watch.Stale() && member.Registered()
+	})
+	same(t, kept.Held(), true)
+	same(t, events.Len(), 1) // It has never reconnected.
+}
+
+func TestALockIsGrantedAndLostWithoutAnyWatch(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	session, proxy := w.behindFickle("WatchMany", pando.Options{})
+	w.ask("silence %s", proxy)
+	lock := must(session.Lock(ctx, w.root, exclusive))(t)
+	check(t, w.connect(pando.Options{}).DeleteNode(ctx, lock.OwnershipPath()))
+	receive(t, lock.Lost())
+}
+
+func TestObserverWithoutRoute(t *testing.T) {
+	w, ctx := newWorld(t), within(t, patience)
+	session, proxy := w.behindFickle("Observe", pando.Options{SessionTimeout: time.Minute})
+	same(t, session.ObserverStale(w.root), true)
+	leaders := make(chan string, 10)
+	go func() {
+		for leader := range session.Observe(ctx, w.root) {
+			leaders <- string(leader.GetData())
+		}
+	}()
+	same(t, receive(t, leaders), "")
+	same(t, session.ObserverStale(w.root), false)
+	w.ask("unroute %s", proxy)
+	w.ask("cut %s", proxy)
+	must(w.connect(pando.Options{}).Campaign(ctx, w.root, []byte("ann")))(t)
+	eventually(t, "it is stale", func() bool { return session.ObserverStale(w.root) })
+	w.ask("reroute %s", proxy)
+	same(t, receive(t, leaders), "ann")
+	same(t, session.ObserverStale(w.root), false)
 }

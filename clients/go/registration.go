@@ -2,6 +2,7 @@ package pando
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -270,8 +271,11 @@ func (r *Registration) keep() error {
 		if err == nil || !r.waits {
 			r.answer(err)
 		}
-		if err := r.awaitDeletion(watch, err != nil); errors.Is(err, PermissionDenied) {
+		if err := r.awaitDeletion(session, watch, err != nil); errors.Is(err, PermissionDenied) {
 			return nil // The next attempt tells whether another client has the path.
+		} else if errors.Is(err, NoNode) {
+			r.report(nil, nil)
+			return nil // The stale watch would hold up the next attempt, whereas a new one does not.
 		} else if err != nil {
 			return err
 		}
@@ -313,12 +317,17 @@ func (r *Registration) attempt(session *core, watch *Watch) error {
 }
 
 // awaitDeletion returns when the node is deleted or the watch ends. `taken` says whether the node
-// is another client's.
-func (r *Registration) awaitDeletion(watch *Watch, taken bool) error {
+// is another client's. NoNode says that a check has found the node gone while the watch was stale.
+func (r *Registration) awaitDeletion(session *core, watch *Watch, taken bool) error {
+	ctx, cancel := context.WithCancelCause(r.ctx)
+	defer cancel(nil)
+	if created := r.created; !taken {
+		go func() { cancel(session.awaitAbsence(ctx, r.path, created, watch.Stale, func() {})) }()
+	}
 	for {
-		event, err := watch.Next(r.ctx)
+		event, err := watch.Next(ctx)
 		if err != nil {
-			return err
+			return cmp.Or(context.Cause(ctx), err)
 		}
 		// The deletion of the old node, which the registration has just replaced, is ignored.
 		if event.Kind == pandov1.EventKind_EVENT_KIND_DELETED && (taken || event.Revision > r.created) {

@@ -36,9 +36,8 @@ func (l *silenceLimit) double() {
 func (l *silenceLimit) reset() { l.doublings.Store(0) }
 
 // pipelineAlarm ends a link whose Pipeline owes results and stays silent. It also counts the
-// operations whose callers have given up. It does not run while a response waits for the watches,
-// which have a limit of their own, or while a program's interceptor holds a message up, because
-// that one would also hold up the next link. It is safe for concurrent use.
+// operations whose callers have given up. It does not run while a program's interceptor holds a
+// message up, because that one would also hold up the next link. It is safe for concurrent use.
 type pipelineAlarm struct {
 	least time.Duration
 	limit *silenceLimit

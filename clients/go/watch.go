@@ -58,6 +58,8 @@ type Watch struct {
 	cursor int64 // events up to this revision are delivered; see watchStream.cursor for more
 	epoch  int64 // the stream's epoch when the watch started on it
 	batch  []*pandov1.WatchEvent
+
+	resumedAt int64 // the server's revision when it last started the watch again; guarded, too
 }
 
 // Watch starts a watch. WatchNode, WatchChildren and WatchSubtree return targets for it. By
@@ -116,6 +118,9 @@ func (w *Watch) Next(ctx context.Context) (*pandov1.WatchEvent, error) {
 
 // Len returns the number of events that Next returns without waiting.
 func (w *Watch) Len() int { return w.events.Len() }
+
+// Stale reports whether events are held up: the watch has no server, is catching up, or has ended.
+func (w *Watch) Stale() bool { return w.home.stale(w) }
 
 // Close ends the watch. Next still returns the events that have arrived.
 func (w *Watch) Close() { w.home.remove(w) }

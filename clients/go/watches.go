@@ -6,12 +6,16 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	pandov1 "pando.test/client/gen/pando/v1"
 )
 
 // Cancellations in one message. Each takes at most 9 bytes.
 const cancelsMax = 50_000
+
+// A stream may stay silent this long after a heartbeat has shown that it owes events.
+const overdueAfter = time.Second
 
 // watchState says where a watch is on its way to the stream.
 //
@@ -41,6 +45,8 @@ type watches struct {
 	stream watchStream
 	moved  chan struct{} // if not nil, closed when a response that is held may be due
 	end    error         // set when the session has ended; later watches fail with it
+
+	interrupted chan struct{} // if not nil, closed when a watch may have become stale
 }
 
 // watchStream is the state that ends with a stream.
@@ -60,6 +66,11 @@ type watchStream struct {
 	epoch     int64 // counts the messages whose progress was the highest so far
 	report    int64 // the report_revision that is outstanding, or 0
 	reportDue bool  // it is not sent yet
+	resumedAt int64 // the server's revision when a watch last started again
+
+	// Not nil from a heartbeat that shows the stream to be behind until the stream's next message.
+	overdueTimer *time.Timer
+	overdue      bool // that timer has fired
 }
 
 // cursor returns the revision up to which an active watch has all its events. A watch that starts
@@ -127,24 +138,31 @@ func (w *watches) precede(ctx context.Context, header *pandov1.ResponseHeader) e
 func (w *watches) hold(header *pandov1.ResponseHeader) <-chan struct{} {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
-	if s := &w.stream; w.begun[queued]+w.begun[adding] == 0 {
-		// stream_revision covers only the watches that the same server had by then.
-		due := max(header.GetStreamRevision(), min(header.GetRevision(), s.startedAt))
-		elsewhere := header.GetServerId() != s.server
-		if elsewhere {
-			due = header.GetRevision()
-		}
-		if w.begun[active] == 0 || s.progress >= due {
-			return nil
-		}
-		if elsewhere || due > header.GetStreamRevision() {
-			w.askForReport(due)
-		}
+	if w.begun[queued]+w.begun[adding] == 0 && !w.behind(header) {
+		return nil
 	}
 	if w.moved == nil {
 		w.moved = make(chan struct{})
 	}
 	return w.moved
+}
+
+// stale reports whether events of the watch may be missing for now.
+func (w *watches) stale(watch *Watch) bool {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	return watch.state != active || w.stream.cursor(watch) < watch.resumedAt || w.stream.overdue
+}
+
+// interruption returns a channel that is closed when a stream next ends or is overdue, or when a
+// server next ends a watch.
+func (w *watches) interruption() <-chan struct{} {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if w.interrupted == nil {
+		w.interrupted = make(chan struct{})
+	}
+	return w.interrupted
 }
 
 // finish ends all watches with err, or io.EOF if err is nil. Those that have not started, and later
@@ -223,12 +241,35 @@ func (w *watches) send(watch *Watch) *pandov1.AddWatch {
 	return add
 }
 
+// noteHeartbeat finds a silent stream long before its limit on silence, if it owes events.
+func (w *watches) noteHeartbeat(header *pandov1.ResponseHeader) {
+	w.mutex.Lock()
+	defer w.mutex.Unlock()
+	if w.stream.overdueTimer != nil || !w.behind(header) {
+		return
+	}
+	var timer *time.Timer
+	timer = time.AfterFunc(overdueAfter, func() {
+		w.mutex.Lock()
+		defer w.mutex.Unlock()
+		if w.stream.overdueTimer == timer {
+			w.stream.overdue = true
+			w.interrupt()
+		}
+	})
+	w.stream.overdueTimer = timer
+}
+
 // take applies a message of the stream.
 func (w *watches) take(response *pandov1.WatchManyResponse) {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	s := &w.stream
 	s.server = response.GetHeader().GetServerId()
+	if s.overdueTimer != nil {
+		s.overdueTimer.Stop()
+		s.overdueTimer, s.overdue = nil, false
+	}
 	for _, part := range response.Initial {
 		if watch := s.byID[part.WatchId]; watch != nil {
 			watch.Initial = append(watch.Initial, part.Nodes...)
@@ -245,6 +286,7 @@ func (w *watches) take(response *pandov1.WatchManyResponse) {
 		if watch := s.byID[ended.WatchId]; watch != nil {
 			delete(s.byID, watch.id)
 			w.drop(watch, operationFailure(ended.Error))
+			w.interrupt()
 		}
 	}
 	w.advance(response.ProgressRevision)
@@ -255,6 +297,7 @@ func (w *watches) start(watch *Watch, cursor int64) {
 	watch.cursor, watch.epoch = cursor, w.stream.epoch
 	switch {
 	case watch.begun:
+		watch.resumedAt, w.stream.resumedAt = w.stream.startedAt, w.stream.startedAt
 		w.move(watch, active)
 	case watch.request.StartRevision == 0 && cursor < watch.floor:
 		// Behind a proxy, the stream's server can be behind what the session has seen on another.
@@ -309,6 +352,9 @@ func (w *watches) advance(progress int64) {
 	if progress >= s.report {
 		s.report, s.reportDue = 0, false
 	}
+	if progress < s.resumedAt { // Without events, only a report tells that the watches have caught up.
+		w.askForReport(s.resumedAt)
+	}
 	s.early = slices.DeleteFunc(s.early, func(watch *Watch) bool {
 		if watch.state == early && progress < watch.floor {
 			w.askForReport(watch.floor)
@@ -331,6 +377,7 @@ func (w *watches) disconnected() {
 		}
 	}
 	w.stream = watchStream{byID: map[int64]*Watch{}}
+	w.interrupt()
 	// The oldest first, so that the server reads its past changes once.
 	byCursor := func(a, b *Watch) int { return cmp.Compare(a.cursor, b.cursor) }
 	for _, watch := range slices.SortedFunc(maps.Keys(w.all), byCursor) {
@@ -341,6 +388,31 @@ func (w *watches) disconnected() {
 }
 
 // --- With the mutex held ------------------------------------------------------------------------
+
+// behind reports whether the active watches lack events that precede a response with this header.
+func (w *watches) behind(header *pandov1.ResponseHeader) bool {
+	s := &w.stream
+	// stream_revision covers only the watches that the same server had by then.
+	due := max(header.GetStreamRevision(), min(header.GetRevision(), s.startedAt))
+	elsewhere := header.GetServerId() != s.server
+	if elsewhere {
+		due = header.GetRevision()
+	}
+	if w.begun[active] == 0 || s.progress >= due {
+		return false
+	}
+	if elsewhere || due > header.GetStreamRevision() {
+		w.askForReport(due)
+	}
+	return true
+}
+
+func (w *watches) interrupt() {
+	if w.interrupted != nil {
+		close(w.interrupted)
+		w.interrupted = nil
+	}
+}
 
 func (w *watches) move(watch *Watch, state watchState) {
 	if watch.begun {

@@ -7,6 +7,7 @@ import {
 } from "./gen/pando/v1/session.js";
 import type { Lease } from "./lease.js";
 import { type Connection, REOPEN_PAUSE_MS, Stream, shouldReopen } from "./stream.js";
+import type { Watches } from "./watches.js";
 
 // A KeepAlive is sent every third of the session's timeout. A server that does not answer within
 // another sixth is abandoned, which leaves half of the timeout to find the next one.
@@ -19,6 +20,7 @@ const NO_LEADER_MAX_MS = 1000;
 /** Keeps the session alive on one server, and reports when that fails. */
 export class Beat {
   readonly #lease: Lease;
+  readonly #watches: Watches;
   readonly #fail: (why: PandoError) => void;
   readonly #connection: Connection;
   #stream: Stream<KeepAliveRequest, KeepAliveResponse>;
@@ -27,8 +29,14 @@ export class Beat {
   #sentAt = 0;
   #leaderLostAt: number | undefined;
 
-  constructor(connection: Connection, lease: Lease, fail: (why: PandoError) => void) {
+  constructor(
+    connection: Connection,
+    lease: Lease,
+    watches: Watches,
+    fail: (why: PandoError) => void,
+  ) {
     this.#lease = lease;
+    this.#watches = watches;
     this.#fail = fail;
     this.#connection = connection;
     this.#stream = this.#open();
@@ -78,6 +86,7 @@ export class Beat {
     } else if (response.state === SessionState.OK) {
       this.#leaderLostAt = undefined;
       this.#lease.renew(this.#sentAt, Number(response.timeLeftMs));
+      this.#watches.noteHeartbeat(response.header);
       this.#again(this.#lease.timeoutMs / BEATS_PER_TIMEOUT);
     } else {
       this.#leaderLostAt ??= this.#sentAt;

@@ -70,7 +70,7 @@ export class TreeCache {
 
   /** Whether changes may be missing: it has no server or access, is catching up, or has ended. */
   get stale(): boolean {
-    return !(this.#watch?.isCurrent && this.#core?.isGuaranteed);
+    return (this.#watch?.stale ?? true) || !this.#core?.isGuaranteed;
   }
 
   /** The denial, while the cache is shut out. It catches up when access is back. */

@@ -2,13 +2,9 @@
 
 import type { Core } from "./core.js";
 import {
-  CompactedError,
-  closed,
   InvalidError,
-  isRefusal,
   lockBusy,
   NoNodeError,
-  noNode,
   type PandoError,
   PermissionDeniedError,
   SessionLostError,
@@ -19,16 +15,15 @@ import {
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
 import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
-import { type Compare, CompareSubject, EventKind } from "./gen/pando/v1/tree.js";
+import { type Compare, CompareSubject } from "./gen/pando/v1/tree.js";
+import { PlaceWatch } from "./place.js";
 import type { CallOptions } from "./requests.js";
 import { CALL_SILENCE_MAX_MS } from "./silence.js";
 import { SingleUse } from "./single-use.js";
-import { statOf } from "./stat.js";
 import type { Method } from "./stream.js";
 import { abortable, after, FOREVER, isEndless, onAbort, REFUSED_PAUSE_MS } from "./timers.js";
 import { equals } from "./transaction.js";
 import { CALL, checkOptions } from "./validation.js";
-import { node, type Watch } from "./watch.js";
 
 // Time for the server's answer to arrive after the timeout of a wait.
 const ANSWER_GRACE_MS = 1000;
@@ -57,8 +52,7 @@ export interface Grant {
   /** The path of the lock or the election. */
   name: string;
   place: LockResponse;
-  /** Undefined while the server has no room for it. */
-  watch: Watch | undefined;
+  watch: PlaceWatch;
 }
 
 /** Waits until a new claim is granted. After any error, the claim leaves the queue. */
@@ -110,7 +104,7 @@ async function wait(
         rpcs,
         name: request.name,
         place,
-        watch: await watchPlace(core, place, signal),
+        watch: await PlaceWatch.open(core, place, signal),
       };
     } catch (thrown) {
       // If the only attempt was not authenticated, there is no place. A release would be refused as
@@ -168,37 +162,6 @@ async function leave(
   }
 }
 
-/** Throws NoNodeError if the place is gone. Returns no watch if the server has no room for one. */
-async function watchPlace(
-  core: Core,
-  { ownershipPath: path, fencingToken }: LockResponse,
-  signal?: AbortSignal,
-): Promise<Watch | undefined> {
-  const watch = await core
-    .watchState({ ...node(path), withData: false }, signal)
-    .catch(ignorePassing);
-  if (watch?.initial[0]?.stat?.createRevision === fencingToken) {
-    return watch;
-  }
-  watch?.close();
-  // The state of a watch lacks a node of the session's own that it may not read. A read throws then.
-  const isGone = await statOf(core, path, signal).then(
-    (stat) => stat?.createRevision !== fencingToken,
-    ignorePassing,
-  );
-  if (isGone) {
-    throw noNode(`${path} was deleted`, path);
-  }
-  return undefined;
-}
-
-/** Throws the error of a watch, unless the next watch may work. */
-function ignorePassing(thrown: unknown): undefined {
-  if (!(isRefusal(thrown) || thrown instanceof CompactedError || thrown instanceof TimedOutError)) {
-    throw thrown;
-  }
-}
-
 /** A lock or a leadership that has been granted. One `await using` may release it. */
 export class Claim {
   /**
@@ -217,6 +180,7 @@ export class Claim {
   readonly #use = new SingleUse();
   readonly #endHold: () => void;
   #left: Promise<void> | undefined;
+  #isReleased = false;
 
   /** @internal */
   constructor(grant: Grant) {
@@ -225,8 +189,8 @@ export class Claim {
     this.fencingToken = grant.place.fencingToken;
     this.ownershipPath = grant.place.ownershipPath;
     this.guard = equals(this.ownershipPath, CompareSubject.CREATE_REVISION, this.fencingToken);
-    this.#follow().catch((why) => {
-      if (this.#left === undefined) {
+    onAbort(grant.watch.over, (why) => {
+      if (!this.#isReleased) {
         this.#left = this.#leave(); // the place may still exist
         this.#lost.abort(why);
       }
@@ -257,6 +221,7 @@ export class Claim {
     }
     const { core } = this.#grant;
     const timeoutMs = core.timeoutOf(options);
+    this.#isReleased = true;
     this.#left ??= this.#leave();
     const late = new AbortController();
     const timer = after(timeoutMs, () => late.abort(timedOut(timeoutMs)));
@@ -276,34 +241,7 @@ export class Claim {
   #leave(): Promise<void> {
     const { core, rpcs, watch } = this.#grant;
     this.#endHold();
-    watch?.close();
+    watch.close();
     return leave(core, rpcs, { ownershipPath: this.ownershipPath });
-  }
-
-  /** Throws the reason when the place is lost. While there is no watch, it polls the node. */
-  async #follow(): Promise<void> {
-    const grant = this.#grant;
-    while (this.#left === undefined) {
-      if (grant.watch !== undefined) {
-        await outlast(grant.watch);
-      }
-      await grant.core.pause(REFUSED_PAUSE_MS);
-      grant.watch = await watchPlace(grant.core, grant.place);
-    }
-    grant.watch?.close();
-  }
-}
-
-/** Returns if the watch of a place has merely ended, and throws if the place is lost. */
-async function outlast(watch: Watch): Promise<void> {
-  try {
-    for await (const event of watch) {
-      if (event.kind === EventKind.DELETED) {
-        throw noNode(`${event.path} was deleted`, event.path);
-      }
-    }
-    throw closed("the session was closed");
-  } catch (thrown) {
-    ignorePassing(thrown);
   }
 }

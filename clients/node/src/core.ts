@@ -25,6 +25,7 @@ import {
 import { RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import { SessionServiceService } from "./gen/pando/v1/session.js";
 import {
+  type Compare,
   TreeServiceService,
   WatchRequest,
   type WatchTarget,
@@ -529,6 +530,16 @@ export class Core implements Lease {
   watchState(target: WatchTarget, signal: AbortSignal | undefined): Promise<Watch> {
     const request = WatchRequest.fromPartial({ targets: [target], sendInitial: true });
     return this.watch(request, FOREVER, signal);
+  }
+
+  /** Makes one attempt of Link.check(), which does not queue behind the session's other calls. */
+  async check(condition: Compare, signal: AbortSignal): Promise<boolean> {
+    return (await this.#linked(signal)).check(condition, signal);
+  }
+
+  /** Resolves when a watch may have become stale. */
+  interruption(signal: AbortSignal): Promise<void> {
+    return this.#watches.interruption(signal);
   }
 
   #wake(): void {

@@ -223,11 +223,6 @@ export function isRefusal(thrown: unknown): boolean {
   return thrown instanceof PandoError && (thrown.reason === "QUOTA_EXCEEDED" || thrown.retriable);
 }
 
-/** Whether a stream has failed without Pando's details on a connection that works. */
-export function isRefusedByProxy(thrown: unknown): boolean {
-  return thrown instanceof UnavailableError && thrown.code !== status.UNAVAILABLE;
-}
-
 /** Whether the caller lacks a right. Another credential or a grant can mend that. */
 export function isDenial(thrown: unknown): boolean {
   return thrown instanceof PermissionDeniedError || thrown instanceof UnauthenticatedError;

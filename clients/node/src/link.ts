@@ -3,13 +3,15 @@ import { Beat } from "./beat.js";
 import type { Credentials } from "./credentials.js";
 import {
   isDenial,
-  isRefusedByProxy,
+  lateAnswer,
   operationFailure,
   type PandoError,
+  UnavailableError,
   unavailable,
 } from "./errors.js";
 import type { ResponseHeader } from "./gen/pando/v1/common.js";
 import {
+  type Compare,
   TreeServiceService,
   type WatchManyRequest,
   type WatchManyResponse,
@@ -44,7 +46,8 @@ interface Held {
 
 /**
  * The connection of a session to one server: a Pipeline, a KeepAlive and a WatchMany stream. It ends
- * when the first of them fails, and the session connects to the next server.
+ * when one of the first two fails, or when a server fails the third. The session then connects to
+ * the next server.
  */
 export class Link {
   /** Resolves with the reason when the link has ended. */
@@ -100,7 +103,7 @@ export class Link {
   }
 
   serve(): void {
-    this.#beat = new Beat(this.#connection, this.#lease, (why) => this.fail(why));
+    this.#beat = new Beat(this.#connection, this.#lease, this.#watches, (why) => this.fail(why));
     this.wake();
     this.#pipeline?.serve();
   }
@@ -120,6 +123,12 @@ export class Link {
       this.#watch.send(request);
     }
     this.#pipeline?.send();
+  }
+
+  /** Returns whether the condition is true, even while the watches hold up all replies. */
+  check(condition: Compare, signal: AbortSignal): Promise<boolean> {
+    this.#mustLast();
+    return abortable((this.#pipeline as Pipeline).check(condition), signal);
   }
 
   /** Calls `message` for each response of a call. Resolves when the server ends the call. */
@@ -147,7 +156,7 @@ export class Link {
       };
       const stream = new Stream(this.#connection, method, receive, end, deadline);
       const silence = after(silenceMaxMs, () =>
-        end(unavailable(`the server has been silent for ${silenceMaxMs} ms`)),
+        end(lateAnswer(`the server has been silent for ${silenceMaxMs} ms`)),
       );
       this.#onEnd.add(end);
       const forget = onAbort(signal, end);
@@ -262,16 +271,17 @@ export class Link {
         silence.cancel();
         if (shouldReopen(error)) {
           this.#reopenWatch();
-        } else if (isRefusedByProxy(error)) {
-          // A new link would be refused too, whereas this one keeps the session alive.
-          this.#reopenWatch(PROXY_PAUSE_MS);
-        } else if (error !== undefined && isDenial(error)) {
+        } else if (error === undefined || error instanceof UnavailableError) {
+          // The end is a proxy's or the connection's. A new link would not mend the proxy's route,
+          // and a broken connection ends the Pipeline, too.
+          this.#reopenWatch(hasOpened ? REOPEN_PAUSE_MS : PROXY_PAUSE_MS);
+        } else if (isDenial(error)) {
           // The other streams were accepted earlier, and keep the session alive.
           this.#watch = undefined;
           this.#watches.end(error);
           this.noteError(error);
         } else {
-          this.fail(error ?? unavailable("the server is going away"));
+          this.fail(error);
         }
       },
     );

@@ -1,5 +1,11 @@
 import type { Core } from "./core.js";
-import { closed, type PandoError, SessionClosedError, unavailable } from "./errors.js";
+import {
+  closed,
+  LateAnswerError,
+  type PandoError,
+  SessionClosedError,
+  unavailable,
+} from "./errors.js";
 import { Feed } from "./feed.js";
 import {
   type ElectionLeader,
@@ -13,12 +19,17 @@ import { FOREVER } from "./timers.js";
 
 // With more unread leaders than this, an observer drops the oldest.
 const UNREAD_LEADERS_MAX = 256;
+// A stream that replaces a quiet one must answer within this time, or the observer is stale.
+const RENEWAL_MAX_MS = 1000;
 
 /** The leader of an election, and then each change. See Session.observe(). */
 export class Observer extends Feed<ElectionLeader | null> {
   readonly #name: string;
   readonly #standing: Standing;
   #last: ObserveResponse | undefined;
+  #core: Core | undefined;
+  /** By performance.now(). */
+  #currentUntil = 0;
 
   /** @internal */
   constructor(successors: Successors, name: string) {
@@ -33,6 +44,11 @@ export class Observer extends Feed<ElectionLeader | null> {
         this.end(why instanceof SessionClosedError ? undefined : why);
         life.abort();
       });
+  }
+
+  /** Whether a change may be missing: the observer has no server or access, or has ended. */
+  get stale(): boolean {
+    return performance.now() >= this.#currentUntil || !this.#core?.isGuaranteed;
   }
 
   /** The denial, while the observer is shut out. It continues when access is back. */
@@ -57,11 +73,17 @@ export class Observer extends Feed<ElectionLeader | null> {
     const message = (response: ObserveResponse) => {
       core.heard(response.header);
       this.#standing.markWorking();
+      this.#core = core;
       this.#receive(response);
     };
     // The stream has no progress messages, so the limit on silence renews a quiet one, too.
-    await link.read(ElectionServiceService.observe, request, message, signal);
-    throw unavailable("the server is going away");
+    const why = await link.read(ElectionServiceService.observe, request, message, signal).then(
+      () => unavailable("the server is going away"),
+      (thrown: unknown) => thrown,
+    );
+    const graceMs = why instanceof LateAnswerError ? RENEWAL_MAX_MS : 0;
+    this.#currentUntil = Math.min(this.#currentUntil, performance.now() + graceMs);
+    throw why;
   }
 
   #receive(response: ObserveResponse): void {
@@ -74,6 +96,7 @@ export class Observer extends Feed<ElectionLeader | null> {
         }
       }
       this.#last = response;
+      this.#currentUntil = FOREVER;
     }
   }
 }

@@ -3,14 +3,18 @@ import type { Backlog } from "./backlog.js";
 import { operationFailure, type PandoError, unavailable } from "./errors.js";
 import { Consistency, RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import {
+  type Compare,
   type PipelineResponse,
   type PipelineResult,
+  TransactRequest,
   TreeServiceService,
 } from "./gen/pando/v1/tree.js";
 import type { Lease } from "./lease.js";
-import type { Operation } from "./operation.js";
+import { type Answer, Operation } from "./operation.js";
+import { Queue } from "./queue.js";
 import { SilenceTimer } from "./silence.js";
 import { type Connection, type Method, Stream } from "./stream.js";
+import { FOREVER } from "./timers.js";
 
 // Temporary errors: the operation is resent to another server.
 const TEMPORARY = new Set(["NO_LEADER", "BEHIND", "OVERLOADED", "TIMEOUT"]);
@@ -58,6 +62,8 @@ export class Pipeline {
   readonly #backlog: Backlog;
   readonly #stream: Stream<Batch, PipelineResponse>;
   readonly #silence: SilenceTimer;
+  /** The checks that have no result yet, in order. */
+  readonly #checks = new Queue<Operation>();
   /** How many operations the server has not answered, even if their callers have given up. */
   #owedCount = 0;
   #attach: (() => void) | undefined;
@@ -100,18 +106,39 @@ export class Pipeline {
       if (operations[0]?.linearizable) {
         header.consistency = Consistency.LINEARIZABLE;
       }
-      if (this.#owedCount === 0) {
-        this.#silence.restart();
-      }
-      this.#owedCount += operations.length;
-      this.#stream.send({ header, operations });
+      this.#write({ header, operations });
     }
+  }
+
+  /**
+   * Returns whether the condition is true. Every other result waits for the events that precede it.
+   * A check is made because those events do not arrive, so it bypasses the backlog, and has the
+   * request id 0.
+   */
+  async check(condition: Compare): Promise<boolean> {
+    const value = TransactRequest.fromPartial({ compares: [condition] });
+    const check = new Operation({ $case: "transact", value }, false, FOREVER, givenUp);
+    check.number(0n);
+    this.#checks.push(check);
+    this.#write({ header: this.#lease.header(), operations: [check] });
+    return ((await check.answer) as Answer<"transact">).comparedTrue;
   }
 
   cancel(): void {
     this.#serving = false;
     this.#silence.cancel();
     this.#stream.cancel();
+    for (const check of this.#checks.clear()) {
+      check.fail(givenUp());
+    }
+  }
+
+  #write(batch: Batch): void {
+    if (this.#owedCount === 0) {
+      this.#silence.restart();
+    }
+    this.#owedCount += batch.operations.length;
+    this.#stream.send(batch);
   }
 
   #receive(response: PipelineResponse): void {
@@ -128,11 +155,31 @@ export class Pipeline {
     } else {
       this.#silence.pause();
     }
-    this.#host.hold(
-      response.header,
-      () => this.#answer(response),
-      () => {}, // the operations are resent
-    );
+    if (this.#checks.length > 0) {
+      response.results = this.#takeChecks(response);
+    }
+    if (response.results.length > 0) {
+      this.#host.hold(
+        response.header,
+        () => this.#answer(response),
+        () => {}, // the operations are resent
+      );
+    }
+  }
+
+  /** Gives the results of checks to their callers, and returns the other results. */
+  #takeChecks({ header, results }: PipelineResponse): PipelineResult[] {
+    for (const { result } of results.filter((one) => one.requestId === 0n)) {
+      if (result === undefined || header === undefined) {
+        throw new Error("the answer to a check is empty");
+      }
+      if (result.$case === "error") {
+        this.#checks.shift()?.fail(operationFailure(result.value));
+      } else {
+        this.#checks.shift()?.finish(result, header);
+      }
+    }
+    return results.filter((one) => one.requestId !== 0n);
   }
 
   #answer(response: PipelineResponse): void {
@@ -170,4 +217,8 @@ export class Pipeline {
     this.#host.noteError(error);
     return error.reason === "SESSION_EXPIRED" ? error : undefined;
   }
+}
+
+function givenUp(): PandoError {
+  return unavailable("the connection was given up");
 }

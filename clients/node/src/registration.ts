@@ -1,3 +1,4 @@
+import { awaitAbsence } from "./absence.js";
 import { type Acl, aclEntries } from "./acl.js";
 import type { Core } from "./core.js";
 import {
@@ -6,10 +7,12 @@ import {
   isRecoverable,
   isRefusal,
   NodeExistsError,
+  NoNodeError,
   type PandoError,
   PermissionDeniedError,
   SessionLostError,
   timedOut,
+  unavailable,
   WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
@@ -257,11 +260,32 @@ export class Registration {
         if (this.#standing.isOpen) {
           opened();
         }
-        stat = await this.#nextState(watch);
+        stat = await this.#nextStateOrAbsence(core, watch);
       }
     } finally {
       forget();
       watch.close();
+    }
+  }
+
+  /** As #nextState, but throws if a check finds the node gone while the watch is stale. */
+  async #nextStateOrAbsence(core: Core, watch: Watch): Promise<Stat | undefined> {
+    if (!this.#isPresent || this.#node === undefined) {
+      return this.#nextState(watch);
+    }
+    const { createRevision } = this.#node;
+    const own = { path: this.path, createRevision, isWatchStale: () => watch.stale };
+    const over = new AbortController();
+    try {
+      return await Promise.race([this.#nextState(watch), awaitAbsence(core, own, over.signal)]);
+    } catch (thrown) {
+      if (!(thrown instanceof NoNodeError)) {
+        throw thrown;
+      }
+      this.#isPresent = false;
+      throw unavailable(`${this.path} was deleted, and its watch has no server`);
+    } finally {
+      over.abort();
     }
   }
 

@@ -6,6 +6,8 @@
 /** A call that is silent for this long is given up and made again, unless it has a SilenceLimit. */
 export const CALL_SILENCE_MAX_MS = 20_000;
 const GROWTH_MAX = 8;
+// A timer wakes up this often within its limit, to notice whether the event loop was blocked.
+const LOOKS_PER_LIMIT = 4;
 
 /** Doubles while a stream stays silent, so that a large message gets through a slow network. */
 export class SilenceLimit {
@@ -21,7 +23,10 @@ export class SilenceLimit {
   }
 }
 
-/** Calls `reached` once a stream has been silent for as long as its limit allows. */
+/**
+ * Calls `reached` once a stream has been silent for as long as its limit allows. Time in which the
+ * program has blocked the event loop is not the server's silence.
+ */
 export class SilenceTimer {
   readonly #usualMs: number;
   readonly #limit: SilenceLimit;
@@ -39,7 +44,9 @@ export class SilenceTimer {
   /** Counts the silence from now on. It is cheap enough to be called for every message. */
   restart(): void {
     this.#since = performance.now();
-    this.#timer ??= setTimeout(() => this.#check(), this.#usualMs);
+    if (this.#timer === undefined) {
+      this.#checkAfter(this.#usualMs);
+    }
   }
 
   /** Stops counting until the next restart(), because no message is due. */
@@ -52,15 +59,25 @@ export class SilenceTimer {
     this.#timer = undefined;
   }
 
-  #check(): void {
+  #checkAfter(leftMs: number): void {
+    const delayMs = Math.min(leftMs, this.#usualMs / LOOKS_PER_LIMIT);
+    const dueAt = performance.now() + delayMs;
+    this.#timer = setTimeout(() => this.#check(dueAt), delayMs);
+  }
+
+  #check(dueAt: number): void {
     this.#timer = undefined;
     if (this.#since === undefined) {
       return;
     }
+    const now = performance.now();
+    if (now - dueAt > this.#usualMs / LOOKS_PER_LIMIT) {
+      this.#since = Math.min(this.#since + now - dueAt, now);
+    }
     const limitMs = this.#usualMs * this.#limit.factor;
-    const leftMs = this.#since + limitMs - performance.now();
+    const leftMs = this.#since + limitMs - now;
     if (leftMs > 0) {
-      this.#timer = setTimeout(() => this.#check(), Math.min(leftMs, this.#usualMs));
+      this.#checkAfter(leftMs);
     } else {
       this.#limit.noteSilence();
       this.#reached(limitMs);

@@ -75,9 +75,9 @@ export class Watch extends Feed<WatchEvent> {
     this.startRevision = cursor + 1n;
   }
 
-  /** @internal */
-  get isCurrent(): boolean {
-    return this.#home.isCurrent();
+  /** Whether events are held up: the watch has no server, is catching up, or has ended. */
+  get stale(): boolean {
+    return !this.#home.isCurrent();
   }
 
   protected override taken(): void {

@@ -10,6 +10,7 @@ import {
   type WatchRequest,
 } from "./gen/pando/v1/tree.js";
 import { Progress } from "./progress.js";
+import { abortable } from "./timers.js";
 import { encoded } from "./validation.js";
 import { EVENTS_MAX, matches, Watch } from "./watch.js";
 
@@ -17,6 +18,8 @@ import { EVENTS_MAX, matches, Watch } from "./watch.js";
 const ADD_OVERHEAD_BYTES = 32;
 // With these, a message has room for no add, and stays far below 4 MiB.
 const CANCELS_MAX = 1 << 16;
+// A stream may stay silent this long after a heartbeat has shown that it owes events.
+const OVERDUE_MS = 1000;
 
 /** The stream's side of a watch. */
 interface Entry {
@@ -53,6 +56,15 @@ class StreamState {
   resumedAt = 0n;
   /** The reportRevision that is outstanding, and whether it has been sent. */
   report?: { revision: bigint; sent: boolean };
+  /** Set from a heartbeat that shows the stream to be behind until the stream's next message. */
+  overdueTimer: NodeJS.Timeout | undefined;
+  isOverdue = false;
+
+  clearOverdue(): void {
+    clearTimeout(this.overdueTimer);
+    this.overdueTimer = undefined;
+    this.isOverdue = false;
+  }
 }
 
 /**
@@ -73,6 +85,7 @@ export class Watches {
   readonly #live = new Set<Entry>();
   /** The live ones that have not started on the current stream. */
   readonly #resuming = new Set<Entry>();
+  readonly #awaitingInterruption = new Set<() => void>();
   #stream = new StreamState();
   #lastId = 0n;
 
@@ -144,13 +157,36 @@ export class Watches {
       this.#send(entry);
     }
     this.#early.clear();
-    this.#stream = new StreamState();
+    this.#forgetStream();
+  }
+
+  /** Finds a silent stream long before its limit on silence is reached, if it owes events. */
+  noteHeartbeat(header: ResponseHeader | undefined): void {
+    const stream = this.#stream;
+    if (header !== undefined && stream.overdueTimer === undefined && !this.told(header)) {
+      stream.overdueTimer = setTimeout(() => {
+        stream.isOverdue = true;
+        this.#interrupt();
+      }, OVERDUE_MS);
+    }
+  }
+
+  /** Resolves when a stream next ends or is overdue, or when a server next ends a watch. */
+  async interruption(signal: AbortSignal): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#awaitingInterruption.add(resolve);
+    try {
+      await abortable(promise, signal);
+    } finally {
+      this.#awaitingInterruption.delete(resolve);
+    }
   }
 
   /** Handles a message of the stream. */
   take(response: WatchManyResponse): void {
     const stream = this.#stream;
     const revision = response.header?.revision ?? 0n;
+    stream.clearOverdue();
     stream.serverId = response.header?.serverId ?? 0n;
     for (const { watchId, nodes } of response.initial) {
       const initial = stream.entries.get(watchId)?.initial;
@@ -171,6 +207,7 @@ export class Watches {
       if (entry !== undefined) {
         stream.entries.delete(watchId);
         this.#end(entry, error ? operationFailure(error) : unavailable("the watch was ended"));
+        this.#interrupt();
       }
     }
     stream.progress.record(response.progressRevision);
@@ -216,9 +253,21 @@ export class Watches {
   /** Ends all watches, and forgets the stream. */
   end(why: PandoError): void {
     const { entries } = this.#stream;
-    this.#stream = new StreamState();
+    this.#forgetStream();
     for (const entry of [...entries.values(), ...this.#unsent, ...this.#lagging, ...this.#early]) {
       this.#end(entry, why);
+    }
+  }
+
+  #forgetStream(): void {
+    this.#stream.clearOverdue();
+    this.#stream = new StreamState();
+    this.#interrupt();
+  }
+
+  #interrupt(): void {
+    for (const tell of this.#awaitingInterruption) {
+      tell();
     }
   }
 
@@ -251,7 +300,9 @@ export class Watches {
       closed: () => this.#end(entry, undefined),
       hasRoom: () => this.#lagging.delete(entry) && this.#send(entry),
       isCurrent: () =>
-        entry.startedIn > 0 && this.#stream.progress.since(entry.startedIn) >= entry.resumedAt,
+        entry.startedIn > 0 &&
+        !this.#stream.isOverdue &&
+        this.#stream.progress.since(entry.startedIn) >= entry.resumedAt,
     };
     entry.watch = new Watch(home, entry.request.targets, entry.initial, entry.cursor);
     this.#live.add(entry);

@@ -137,6 +137,22 @@ test("a session's own nodes may be hidden", async () => {
   await eventually("the node", async () => (await world.names(other)).includes("member"));
 });
 
+test("hidden_place", async () => {
+  const { root } = world;
+  const [session, other] = [await world.connect(undefined, PATIENT), await world.connect()];
+  const held = await other.lock(root);
+  const waiting = session.lock(root, { signal: AbortSignal.timeout(PATIENCE_MS) });
+  await eventually("the waiter", async () => (await world.names(other)).length === 2);
+  const places = (await world.names(other)).map((name) => `${root}/${name}`);
+  const place = places.find((path) => path !== held.ownershipPath) as string;
+  await other.setAcl(place, HIDDEN);
+  await held.release();
+  const lock = await waiting;
+  assert.deepEqual([lock.held, lock.ownershipPath], [true, place]);
+  await other.delete(place);
+  await eventually("the loss", () => lock.lost.reason instanceof NoNodeError);
+});
+
 test("register_behind_hidden_node", async () => {
   const [session, other] = [await world.connect(undefined, PATIENT), await world.connect()];
   const path = `${world.root}/member`;

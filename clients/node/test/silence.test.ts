@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { node, PandoError, type Session, TimedOutError } from "../src/index.js";
-import { CALL_SILENCE_MAX_MS, SilenceLimit } from "../src/silence.js";
+import { NoNodeError, node, PandoError, type Session, TimedOutError } from "../src/index.js";
+import { CALL_SILENCE_MAX_MS, SilenceLimit, SilenceTimer } from "../src/silence.js";
 import { LockServiceService } from "../src/v1.js";
 import { eventually, failure, PATIENCE_MS, PATIENT, until, World } from "./world.js";
 
@@ -30,6 +30,77 @@ test("the limit on silence doubles up to eight times, and is reset", () => {
   });
   limit.noteAnswer();
   assert.deepEqual([...factors, limit.factor], [2, 4, 8, 8, 1]);
+});
+
+test("a blocked event loop is no silent server", async () => {
+  const { promise, resolve } = Promise.withResolvers<number>();
+  new SilenceTimer(400, new SilenceLimit(), () => resolve(performance.now())).restart();
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600);
+  const unblockedAt = performance.now();
+  assert.ok((await promise) - unblockedAt >= 250);
+});
+
+for (const faults of [["unroute", "cut"], ["silence"]] as const) {
+  test(`watch_without_route[${faults[0]}]`, async () => {
+    const { ensemble, root } = world;
+    const proxy = await ensemble.fickle("WatchMany");
+    const other = await world.connect(undefined, PATIENT);
+    const session = await world.connect(proxy, { ...PATIENT, sessionTimeoutMs: 20_000 });
+    const [lock, kept] = [await session.lock(`${root}/lock`), await session.lock(`${root}/kept`)];
+    const leadership = await session.campaign(`${root}/boss`);
+    const member = await session.register(`${root}/member`);
+    await session.setAcl(kept.ownershipPath, "world:anyone:cdwa");
+    const [cache, watch] = [await session.cache(root), await session.watch(node(root))];
+    const events = session.events();
+    assert.deepEqual([cache.stale, watch.stale], [false, false]);
+    for (const fault of faults) {
+      await ensemble.fault(fault, proxy);
+    }
+    await other.transaction().delete(lock.ownershipPath).create(lock.ownershipPath).commit();
+    await other.delete(leadership.ownershipPath);
+    await other.delete(member.path);
+    // Their replies wait for the events, and must not hold up the checks.
+    const versions: unknown[] = [];
+    for (let count = 0; count < 6; count++) {
+      void session.set(root, "").then(({ stat }) => versions.push(stat?.version));
+      await setTimeout(1);
+    }
+    const began = performance.now();
+    await eventually("the losses", () => !lock.held && !leadership.held && !member.registered);
+    assert.ok(performance.now() - began < 20_000, "before the limit on silence");
+    assert.ok(lock.lost.reason instanceof NoNodeError);
+    assert.deepEqual([cache.stale, watch.stale, kept.held, versions], [true, true, true, []]);
+    await ensemble.fault("reroute", proxy);
+    await ensemble.fault("cut", proxy);
+    await eventually("all follow", () => !cache.stale && !watch.stale && member.registered);
+    await session.sync();
+    assert.deepEqual([kept.held, events.length, versions], [true, 1, [1n, 2n, 3n, 4n, 5n, 6n]]);
+  });
+}
+
+test("a lock is granted and lost without any watch", async () => {
+  const { ensemble, root } = world;
+  const proxy = await ensemble.fickle("WatchMany");
+  await ensemble.fault("silence", proxy);
+  const [session, other] = [await world.connect(proxy), await world.connect()];
+  const lock = await session.lock(root, { signal: AbortSignal.timeout(PATIENCE_MS) });
+  await other.delete(lock.ownershipPath);
+  await eventually("the loss", () => lock.lost.reason instanceof NoNodeError);
+});
+
+test("observer_without_route", async () => {
+  const { ensemble, root } = world;
+  const proxy = await ensemble.fickle("Observe");
+  const leaders = (await world.connect(proxy, PATIENT)).observe(root);
+  assert.deepEqual([await leaders.take(PATIENCE_MS), leaders.stale], [null, false]);
+  await ensemble.fault("unroute", proxy);
+  await ensemble.fault("cut", proxy);
+  await (await world.connect()).campaign(root, "ann");
+  await eventually("it is stale", () => leaders.stale);
+  await ensemble.fault("reroute", proxy);
+  assert.deepEqual([`${(await leaders.take(PATIENCE_MS))?.data}`, leaders.stale], ["ann", false]);
+  leaders.close();
+  await eventually("it is stale at its end", () => leaders.stale);
 });
 
 test("silent_pipeline", async () => {

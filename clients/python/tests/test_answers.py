@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 import pytest
-from conftest import PATIENCE, Connect, eventually
+from conftest import PATIENCE, Connect, describe, eventually
 from ensemble import Ensemble
 
 import pando
@@ -130,6 +130,20 @@ def test_own_nodes_may_be_hidden(connect: Connect, root: str) -> None:
     assert lock.lost.wait(PATIENCE)
     other.delete(registration.path)
     eventually(lambda: other.children(root, prefix="member"))
+
+
+def test_hidden_place(connect: Connect, root: str) -> None:
+    session, other = connect(), connect()
+    held = other.lock(root)
+    with ThreadPoolExecutor() as pool:
+        waiting = pool.submit(session.lock, root, timeout=PATIENCE)
+        (place,) = eventually(lambda: describe(other, root).waiting)
+        other.set_acl(place.ownership_path, HIDDEN)
+        held.release()
+        lock = waiting.result()
+    assert (lock.held, lock.fencing_token) == (True, place.fencing_token)
+    other.delete(lock.ownership_path)
+    assert lock.lost.wait(PATIENCE)
 
 
 @pytest.mark.parametrize("acl", [OPEN, HIDDEN])

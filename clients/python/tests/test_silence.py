@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -13,6 +14,7 @@ from ensemble import Ensemble
 
 import pando
 from pando import _silence
+from pando.v1 import tree_pb2 as tree
 
 
 @pytest.fixture
@@ -35,6 +37,79 @@ def test_the_limit_on_silence_doubles_up_to_eight_times_and_is_reset() -> None:
         factors.append(limit.factor)
     limit.note_answer()
     assert [*factors, limit.factor] == [2, 4, 8, 8, 1]
+
+
+def test_a_blocked_event_loop_is_no_silent_server() -> None:
+    async def main() -> None:
+        alarm = _silence.PipelineAlarm(_silence.SilenceLimit())
+        ringing = asyncio.create_task(alarm.run(0.4))
+        alarm.note_request(1)
+        await asyncio.sleep(0)
+        time.sleep(0.6)  # noqa: ASYNC251
+        unblocked = time.monotonic()
+        with pytest.raises(pando.UnavailableError):
+            await ringing
+        assert time.monotonic() - unblocked >= 0.25
+
+    asyncio.run(main())
+
+
+@pytest.mark.parametrize("faults", [("unroute", "cut"), ("silence",)])
+def test_watch_without_route(
+    ensemble: Ensemble, connect: Connect, root: str, faults: tuple[str, ...]
+) -> None:
+    proxy, other = ensemble.fickle("WatchMany"), connect()
+    session = connect(proxy, session_timeout=20)
+    lock, kept = session.lock(f"{root}/lock"), session.lock(f"{root}/kept")
+    leadership, member = session.campaign(f"{root}/boss"), session.register(f"{root}/member")
+    cache = session.cache(root)
+    session.set_acl(kept.ownership_path, "world:anyone:cdwa")
+    watch = session.watch(pando.watch_node(root))
+    eventually(lambda: not cache.stale and not watch.stale)
+    events = session.events()
+    for fault in faults:
+        ensemble.fault(fault, proxy)
+    other.transaction().delete(lock.ownership_path).create(lock.ownership_path).commit()
+    other.delete(leadership.ownership_path)
+    other.delete(member.path)
+    # Their replies wait for the events, and must not hold up the checks.
+    writes = [session.submit(tree.SetRequest(path=root), 2 * PATIENCE) for _ in range(6)]
+    assert lock.lost.wait(20)
+    assert leadership.lost.wait(20)
+    assert (cache.stale, watch.stale, kept.held) == (True, True, True)
+    eventually(lambda: other.children(root, prefix="member"))
+    assert not any(write.done() for write in writes)
+    ensemble.fault("reroute", proxy)
+    ensemble.fault("cut", proxy)
+    assert [write.result(PATIENCE).stat.version for write in writes] == [1, 2, 3, 4, 5, 6]
+    eventually(lambda: not cache.stale and not watch.stale and member.registered)
+    assert (kept.held, len(events)) == (True, 1)
+
+
+def test_a_lock_is_granted_and_lost_without_any_watch(
+    ensemble: Ensemble, connect: Connect, root: str
+) -> None:
+    proxy, other = ensemble.fickle("WatchMany"), connect()
+    ensemble.fault("silence", proxy)
+    lock = connect(proxy).lock(root, timeout=PATIENCE)
+    other.delete(lock.ownership_path)
+    assert lock.lost.wait(20)
+
+
+def test_observer_without_route(ensemble: Ensemble, connect: Connect, root: str) -> None:
+    proxy, other = ensemble.fickle("Observe"), connect()
+    leaders = connect(proxy, session_timeout=60).observe(root)
+    assert (leaders.get(PATIENCE), leaders.stale) == (None, False)
+    ensemble.fault("unroute", proxy)
+    ensemble.fault("cut", proxy)
+    other.campaign(root, "ann")
+    eventually(lambda: leaders.stale)
+    ensemble.fault("reroute", proxy)
+    leader = leaders.get(PATIENCE)
+    assert leader is not None
+    assert (leader.data, leaders.stale) == (b"ann", False)
+    leaders.close()
+    eventually(lambda: leaders.stale)
 
 
 def test_silent_pipeline(ensemble: Ensemble, connect: Connect, root: str) -> None:

@@ -63,11 +63,6 @@ class Backlog:
         return taken
 
     @property
-    def awaits_answer(self) -> bool:
-        """Whether the Pipeline owes an answer, even one whose caller has given up."""
-        return bool(self._unanswered)
-
-    @property
     def first_outstanding(self) -> int:
         """The request id below which every operation is answered."""
         for queue in (self._refused, self._unanswered, self._waiting):

@@ -160,14 +160,12 @@ class Claim(Resource):
         """Begins to watch the granted place. Returns False if somebody has deleted it since."""
         self.ownership_path, self.fencing_token = granted.ownership_path, granted.fencing_token
         node = self._node = NodeWatch(self.client, self.ownership_path, self._check_node)
+        # The grant counts until the watch or a check contradicts it.
+        node.stat = common.Stat(
+            create_revision=self.fencing_token, ephemeral_owner=self._core.session_id
+        )
         await node.open(None if timeout is None else self.client.seconds(None), may_poll=True)
-        if node.is_read and node.stat is None:
-            # The state of a watch lacks a node of the session's own that it may not read.
-            await node.read(math.inf if timeout is None else None)
-        if node.error is not None:
-            raise node.error
-        # If the server has no room for the watch, the grant counts until a poll contradicts it.
-        if not node.is_read or self._is_own(node.stat):
+        if self._is_own(node.stat):
             return True
         node.close()
         self.ownership_path, self.fencing_token = "", 0

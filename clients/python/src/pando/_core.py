@@ -33,6 +33,7 @@ from pando.errors import (
     LockBusyError,
     OverloadedError,
     PandoError,
+    PermissionDeniedError,
     SessionClosedError,
     SessionLostError,
     TimedOutError,
@@ -544,6 +545,24 @@ class Core:
             return revision, entries
 
         return await self.call(body, seconds)
+
+    async def has_own_node(self, path: str, create_revision: int) -> bool:
+        """Returns whether an ephemeral node of the session still exists. Waits for no watch."""
+        is_same = tree.Compare(
+            path=path,
+            subject=tree.COMPARE_SUBJECT_CREATE_REVISION,
+            relation=tree.COMPARE_RELATION_EQUAL,
+            number=create_revision,
+        )
+
+        async def body(_: grpc.aio.Channel) -> bool:
+            assert self._link is not None
+            return await self._link.check(is_same)
+
+        try:
+            return await self.call(body, None)
+        except PermissionDeniedError:
+            return False  # A session may always compare its own node.
 
     async def subscribe(self, subscription: Subscription, seconds: float | None) -> None:
         """Returns once the watch has started. Otherwise, it is removed."""

@@ -8,8 +8,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-import math
-import time
+from collections import deque
 from collections.abc import Awaitable, Callable, Coroutine, Sequence
 from typing import Any, NamedTuple, Protocol
 
@@ -19,9 +18,10 @@ import grpc.aio
 from pando._addresses import Address
 from pando._backlog import Backlog
 from pando._bridge import background
+from pando._checks import Checks
 from pando._credentials import Credentials
 from pando._operation import Operation
-from pando._silence import SilenceLimit
+from pando._silence import PipelineAlarm, SilenceLimit
 from pando._subscriptions import Subscriptions
 from pando.errors import (
     BehindError,
@@ -111,12 +111,6 @@ async def next_message(call: Any) -> Any:
     return message
 
 
-def _is_refused_by_proxy(error: PandoError) -> bool:
-    """Returns whether a stream has failed without Pando's details on a connection that works."""
-    of_connections = grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.UNKNOWN
-    return isinstance(error, UnavailableError) and error.code not in of_connections
-
-
 async def _stop(tasks: Sequence[asyncio.Task[Any]]) -> None:
     for task in tasks:
         task.cancel()
@@ -153,10 +147,11 @@ class Link:
         self._tree = tree_pb2_grpc.TreeServiceStub(channel)
         self._pipeline: Any = None
         self._wake = asyncio.Event()
-        self._has_sent = asyncio.Event()
-        # When the Pipeline began to owe its next answer. It is infinite while an answer that has
-        # arrived waits for the events that precede it.
-        self._silent_since = math.inf
+        self._checks = Checks()
+        self._alarm = PipelineAlarm(lease.pipeline_silence)
+        # The responses that have arrived, and wait for the events that precede them.
+        self._held: deque[tuple[common.ResponseHeader, Sequence[tree.PipelineResult]]] = deque()
+        self._is_holding = asyncio.Event()
         self._watch_silence = SilenceLimit()
 
     async def attach(self) -> None:
@@ -166,6 +161,7 @@ class Link:
         self._lease.heard((await next_message(self._pipeline)).header)
 
     async def close(self) -> None:
+        self._checks.end()
         await self.channel.close()
         if self._pipeline is not None:
             _end(self._pipeline)
@@ -174,6 +170,11 @@ class Link:
     def wake(self) -> None:
         """Must be called after adding to the backlog."""
         self._wake.set()
+
+    async def check(self, condition: tree.Compare) -> bool:
+        """Returns whether the condition is true, even while the watches hold up all responses."""
+        self._wake.set()
+        return await self._checks.ask(condition)
 
     async def serve(
         self, backlog: Backlog, watches: Subscriptions, *moves: Coroutine[Any, Any, Move]
@@ -184,8 +185,9 @@ class Link:
             for part in (
                 self._send(backlog),
                 self._receive(backlog, watches),
-                self._notice_silence(backlog),
-                _outlast(self._beat),
+                self._release(backlog, watches),
+                self._alarm.run(self._lease.timeout / 2),
+                _outlast(lambda: self._beat(watches)),
                 _outlast(lambda: self._watch(watches)),
                 *moves,
             )
@@ -203,15 +205,16 @@ class Link:
     async def _send(self, backlog: Backlog) -> None:
         """Sends operations. Those added while a message is being written share the next one."""
         while True:
-            was_idle = not backlog.awaits_answer
+            while self._checks.unsent:
+                check = self._checks.unsent.popleft()
+                await self._write(
+                    tree.PipelineRequest(header=self._lease.header(), operations=[check])
+                )
             operations = backlog.take()
             if not operations:
                 self._wake.clear()
                 await self._wake.wait()
                 continue
-            if was_idle:
-                self._silent_since = time.monotonic()
-                self._has_sent.set()
             header = self._lease.header()
             header.first_outstanding_request_id = backlog.first_outstanding
             if operations[0].linearizable:
@@ -222,39 +225,48 @@ class Link:
                 message = add()
                 message.request_id = operation.request_id
                 getattr(message, operation.field).MergeFromString(operation.payload)
-            await answered(self._pipeline.write(request))
+            await self._write(request)
+
+    async def _write(self, request: tree.PipelineRequest) -> None:
+        self._alarm.note_request(len(request.operations))
+        await answered(self._pipeline.write(request))
 
     async def _receive(self, backlog: Backlog, watches: Subscriptions) -> None:
+        """Goes on reading while a response is held, because the result of a check may follow it."""
         while True:
             response = await next_message(self._pipeline)
-            header = response.header
-            self._lease.pipeline_silence.note_answer()
-            self._silent_since = math.inf
-            await watches.precede(header)
-            self._silent_since = time.monotonic()
-            self._lease.heard(header)
-            temporary: PandoError | None = None
-            for result in response.results:
-                operation = backlog.answered(result.request_id)
-                error = self._answer(operation, result, header, backlog)
-                temporary = error or temporary
-            if temporary is not None:
-                raise temporary
-            self._wake.set()
+            self._alarm.note_response(len(response.results))
+            header, results = response.header, self._checks.take(response.results)
+            if not results:
+                continue
+            if self._held or watches.holds(header):
+                self._held.append((header, results))
+                self._is_holding.set()
+            else:
+                self._deliver(header, results, backlog)
 
-    async def _notice_silence(self, backlog: Backlog) -> None:
-        """Raises once the Pipeline has owed an answer for too long."""
-        usual, limit = self._lease.timeout / 2, self._lease.pipeline_silence
+    async def _release(self, backlog: Backlog, watches: Subscriptions) -> None:
         while True:
-            while not backlog.awaits_answer:
-                self._has_sent.clear()
-                await self._has_sent.wait()
-            seconds = usual * limit.factor
-            left = self._silent_since + seconds - time.monotonic()
-            if left <= 0:
-                limit.note_silence()
-                raise UnavailableError(f"the server has answered no request for {seconds} s")
-            await asyncio.sleep(min(left, usual))
+            await self._is_holding.wait()
+            while self._held:
+                await watches.precede(self._held[0][0])
+                self._deliver(*self._held.popleft(), backlog)
+            self._is_holding.clear()
+
+    def _deliver(
+        self,
+        header: common.ResponseHeader,
+        results: Sequence[tree.PipelineResult],
+        backlog: Backlog,
+    ) -> None:
+        self._lease.heard(header)
+        temporary: PandoError | None = None
+        for result in results:
+            operation = backlog.answered(result.request_id)
+            temporary = self._answer(operation, result, header, backlog) or temporary
+        if temporary is not None:
+            raise temporary
+        self._wake.set()
 
     def _answer(
         self,
@@ -282,15 +294,15 @@ class Link:
 
     # --- KeepAlive ----------------------------------------------------------------------------
 
-    async def _beat(self) -> None:
+    async def _beat(self, watches: Subscriptions) -> None:
         stub = session_pb2_grpc.SessionServiceStub(self.channel)
         call = stub.KeepAlive(metadata=self._lease.metadata)
         try:
-            await self._beat_on(call)
+            await self._beat_on(call, watches)
         finally:
             _end(call)
 
-    async def _beat_on(self, call: Any) -> None:
+    async def _beat_on(self, call: Any, watches: Subscriptions) -> None:
         loop = asyncio.get_running_loop()
         leader_lost: float | None = None
         while True:
@@ -307,6 +319,7 @@ class Link:
                 raise SessionLostError("the session is over", "SESSION_EXPIRED")
             if response.state == session_pb2.SESSION_STATE_OK:
                 leader_lost = None
+                watches.note_heartbeat(response.header)
                 self._lease.renew(sent + response.time_left_ms / 1000)
                 await asyncio.sleep(self._lease.timeout / _BEATS_PER_TIMEOUT)
                 continue
@@ -340,11 +353,12 @@ class Link:
                         self._lease.refused(operation_error(ended.error))
                     watches.take(response)
             except PandoError as error:
-                if not _is_refused_by_proxy(error):
+                if error.reason:
                     raise
-                # A new link would be refused too, whereas this one keeps the session alive.
+                # The error is a proxy's or the connection's. A new link would not mend the proxy's
+                # route, and a broken connection ends the Pipeline, too.
                 watches.disconnected()
-                await asyncio.sleep(_PROXY_PAUSE)
+                await asyncio.sleep(_STREAM_PAUSE if has_opened else _PROXY_PAUSE)
             except TimeoutError:
                 limit.note_silence()  # The watches continue on the next stream.
             finally:

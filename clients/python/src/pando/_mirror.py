@@ -40,7 +40,7 @@ class Mirror(Survivor):
     def stale(self) -> bool:
         assert self._source is not None
         client, subscription = self._source
-        return not (subscription.is_current and client.is_guaranteed)
+        return client.core.subscriptions.is_stale(subscription) or not client.is_guaranteed
 
     def get(self, path: str) -> Node | None:
         with self._lock:
@@ -94,7 +94,7 @@ class Mirror(Survivor):
     async def _follow(self, client: Client) -> None:
         while True:
             self._watch_errors = asyncio.Queue()
-            subscription = Subscription(self._request, self, tracks_lag=True)
+            subscription = Subscription(self._request, self)
             self._source = client, subscription
             try:
                 await client.core.subscribe(subscription, None)

@@ -22,6 +22,8 @@ from pando.v1 import tree_pb2 as tree
 _CANCELS_PER_MESSAGE_MAX = 50_000
 # Seconds before an object whose watch was refused asks for it again.
 REFUSAL_PAUSE = 0.5
+# Seconds for which a stream may stay silent after a heartbeat has shown that it owes events.
+_OVERDUE = 1.0
 
 
 class Sink(Protocol):
@@ -55,7 +57,7 @@ def matches(target: tree.WatchTarget, event: tree.WatchEvent) -> bool:
 
 
 class Subscription:
-    def __init__(self, request: tree.AddWatch, sink: Sink, *, tracks_lag: bool = False) -> None:
+    def __init__(self, request: tree.AddWatch, sink: Sink) -> None:
         self.request = request
         self.sink = sink
         self.size = request.ByteSize()
@@ -68,8 +70,7 @@ class Subscription:
         self.cursor = 0
         self.has_started = False
         self.watch_id = 0  # 0: not on the stream
-        self.tracks_lag = tracks_lag
-        # With `tracks_lag`: it is active, and has caught up. Any thread may read this.
+        # It is active, and has caught up. Any thread may read this.
         self.is_current = False
 
     def as_requested(self, event: tree.WatchEvent) -> tree.WatchEvent:
@@ -113,7 +114,7 @@ class _Stream:
         # The subscriptions whose initial state was older than their `seen`. They start again when
         # the server has caught up.
         self.stale: set[Subscription] = set()
-        # The subscriptions that track their lag, each with the revision that it has to reach.
+        # The subscriptions that are not current yet, each with the revision that it has to reach.
         self.catching_up: dict[Subscription, int] = {}
         self.cancels: list[int] = []
         self.partial: list[tuple[tree.WatchEvent, tree.WatchMatch]] = []
@@ -122,6 +123,14 @@ class _Stream:
         self.last_start = 0  # the server's revision when it last started a watch
         self.report_wanted = 0
         self.report_asked = 0
+        # From a heartbeat that shows the stream to be behind until the stream's next message.
+        self.overdue_timer: asyncio.TimerHandle | None = None
+        self.is_overdue = False
+
+    def clear_overdue(self) -> None:
+        if self.overdue_timer is not None:
+            self.overdue_timer.cancel()
+        self.overdue_timer, self.is_overdue = None, False
 
 
 class Subscriptions:
@@ -135,6 +144,7 @@ class Subscriptions:
         self._last_watch_id = 0
         self._end: PandoError | None = None
         self._moved = asyncio.Event()
+        self._interrupted = asyncio.Event()  # A subscription may have become stale.
         self.changed = asyncio.Event()  # next_request() may have something
 
     # --- For the session ----------------------------------------------------------------------
@@ -172,8 +182,20 @@ class Subscriptions:
 
     async def precede(self, header: common.ResponseHeader) -> None:
         """Returns once the events that precede a reply with this header are delivered."""
-        while self._resuming or self._is_behind(header):
+        while self.holds(header):
             await self._moved.wait()
+
+    def holds(self, header: common.ResponseHeader) -> bool:
+        """Returns whether a reply with this header has to wait for events."""
+        return bool(self._resuming) or self._is_behind(header)
+
+    def is_stale(self, subscription: Subscription) -> bool:
+        """Returns whether events may be missing for now. Thread-safe."""
+        return not subscription.is_current or self._stream.is_overdue
+
+    async def interruption(self) -> None:
+        """Returns when a stream has ended or is overdue, or when a subscription has failed."""
+        await self._interrupted.wait()
 
     # --- For the link -------------------------------------------------------------------------
 
@@ -202,8 +224,16 @@ class Subscriptions:
                 add.start_revision, add.send_initial = subscription.cursor + 1, False
         return request if request.add or request.report_revision else None
 
+    def note_heartbeat(self, header: common.ResponseHeader) -> None:
+        """Finds a silent stream long before its limit on silence is reached, if it owes events."""
+        stream = self._stream
+        if stream.overdue_timer is None and self._is_behind(header):
+            loop = asyncio.get_running_loop()
+            stream.overdue_timer = loop.call_later(_OVERDUE, self._mark_overdue)
+
     def take(self, response: tree.WatchManyResponse) -> None:
         stream = self._stream
+        stream.clear_overdue()
         stream.server_id = response.header.server_id
         for part in response.initial:
             if subscription := stream.sent.get(part.watch_id):
@@ -238,9 +268,19 @@ class Subscriptions:
         for subscription in list(self._stream.sent.values()):
             self._leave_stream(subscription)
             self._enqueue(subscription)
+        self._stream.clear_overdue()
         self._stream = _Stream()
+        self._interrupt()
 
     # --- Steps --------------------------------------------------------------------------------
+
+    def _mark_overdue(self) -> None:
+        self._stream.is_overdue = True
+        self._interrupt()
+
+    def _interrupt(self) -> None:
+        self._interrupted.set()
+        self._interrupted.clear()
 
     def _enqueue(self, subscription: Subscription) -> None:
         self._unsent[subscription] = None
@@ -271,11 +311,11 @@ class Subscriptions:
             revision = max(revision, subscription.seen)
         self._stream.active[subscription] = self._stream.progress.messages
         self._resuming.discard(subscription)
-        if subscription.tracks_lag:
-            goal = self._stream.last_start if subscription.has_started else revision
-            self._stream.catching_up[subscription] = goal
-        if not subscription.has_started:
+        if subscription.has_started:
+            self._stream.catching_up[subscription] = self._stream.last_start
+        else:
             subscription.has_started, subscription.cursor = True, revision
+            subscription.is_current = True
             if not subscription.opened.done():
                 subscription.opened.set_result(None)
             subscription.sink.start(initial, revision)
@@ -331,6 +371,7 @@ class Subscriptions:
         if not subscription.opened.done():
             subscription.opened.set_result(error)
         subscription.sink.end(error)
+        self._interrupt()
 
     def _is_behind(self, header: common.ResponseHeader) -> bool:
         stream = self._stream

@@ -40,9 +40,17 @@ class Leaderships(Generator[Leadership]):
 class Leaders(ClosableFeed[election_pb2.ElectionLeader | None]):
     """The leader of an election, and then each change. None means that nobody leads."""
 
-    def __init__(self, problem: Callable[[], PandoError | None]) -> None:
+    def __init__(
+        self, problem: Callable[[], PandoError | None], is_stale: Callable[[], bool]
+    ) -> None:
         super().__init__(_UNREAD_MAX)
         self._problem = problem
+        self._is_stale = is_stale
+
+    @property
+    def stale(self) -> bool:
+        """Whether a change may be missing: the feed has no server or access, or has ended."""
+        return self._is_stale()
 
     @property
     def error(self) -> PandoError | None:

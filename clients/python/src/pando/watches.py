@@ -58,6 +58,12 @@ class Watch(ClosableFeed[tree.WatchEvent], Resource):
         # The revision from which the watch has all events.
         self.start_revision = cursor + 1
         self._resume: Callable[[], None] | None = None  # set while it is lagging
+        self._is_stale: Callable[[], bool] = lambda: True
+
+    @property
+    def stale(self) -> bool:
+        """Whether events are held up: the watch has no server, is catching up, or has ended."""
+        return self._is_stale()
 
     def _taken(self) -> None:
         if self._resume is not None and len(self) <= EVENTS_MAX // 2:
@@ -76,6 +82,9 @@ class _WatchSink:
         self.subscription = Subscription(request, self)
         self.watch = Watch(request.targets, (), 0)
         self.watch._on_close = self._posted(client.core.subscriptions.remove)
+        self.watch._is_stale = functools.partial(
+            client.core.subscriptions.is_stale, self.subscription
+        )
 
     def start(self, initial: Sequence[tree.WalkEntry], revision: int) -> None:
         self.watch.initial, self.watch.start_revision = tuple(initial), revision + 1

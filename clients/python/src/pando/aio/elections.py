@@ -43,6 +43,11 @@ class Leaders(ClosableFeed[election_pb2.ElectionLeader | None]):
         self._leaders = source
 
     @property
+    def stale(self) -> bool:
+        """Whether a change may be missing: the feed has no server or access, or has ended."""
+        return self._leaders.stale
+
+    @property
     def error(self) -> PandoError | None:
         """The denial that holds up the feed for now, or the error that has ended it for good."""
         return self._leaders.error

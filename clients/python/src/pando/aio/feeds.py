@@ -89,3 +89,9 @@ class Watch(ClosableFeed[tree.WatchEvent]):
         self.targets = source.targets
         self.initial = source.initial
         self.start_revision = source.start_revision
+        self._watch = source
+
+    @property
+    def stale(self) -> bool:
+        """Whether events are held up: the watch has no server, is catching up, or has ended."""
+        return self._watch.stale
