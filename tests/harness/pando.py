@@ -9,6 +9,7 @@ import json
 import os
 import pathlib
 import re
+import secrets
 import shutil
 import signal
 import statistics
@@ -40,6 +41,7 @@ class Server:
         self.ports = ports or free_ports(4)
         self.process = None
         self.https = None  # an ssl.SSLContext if the HTTP port uses TLS
+        self.while_unready = lambda: None  # wait_ready calls it again and again
 
     @property
     def endpoint(self):
@@ -76,6 +78,7 @@ class Server:
         def ready():
             if self.process.poll() is not None:
                 raise AssertionError(f"pandod ended with {self.process.returncode}:\n{self.log()}")
+            self.while_unready()
             return self.http("/readyz")[0] == 200
 
         try:
@@ -193,18 +196,46 @@ class Server:
 
 
 class Ensemble:
-    """Servers 1 to `count`, which form an ensemble. More can be added to `servers`."""
+    """Servers 1 to `count`, which form an ensemble. More can be added to `servers`.
+
+    They are founded as those of `pando init` are: they have --cluster-id, and the first wait for
+    one of them runs `pando bootstrap`, with `self.client_flags`. If `flags` has --cluster-id, that
+    command is left to the test. Without `with_id`, they found the ensemble by themselves."""
 
     server_class = Server
 
-    def __init__(self, folder, *flags, count=3):
+    def __init__(self, folder, *flags, count=3, with_id=True):
         self.folder = pathlib.Path(folder)
+        names = {flag.split("=")[0] for flag in flags}
+        self.awaits_bootstrap = with_id and "--cluster-id" not in names
+        self.client_flags = []
+        if self.awaits_bootstrap:
+            flags += (f"--cluster-id={secrets.randbits(62) | 1 << 62:016x}",)
+            if names & {"--super-digest", "--admin-identity", "--sasl-super-users"}:
+                flags += ("--admin-credential=on",)
         self.flags = flags
         free = free_ports(4 * count)
         ports = {i: free[4 * i - 4:4 * i] for i in range(1, count + 1)}
         members = ",".join(f"{i}=127.0.0.1:{own[1]}" for i, own in ports.items())
         self.initial = f"--initial-cluster={members}"
         self.servers = {i: self.make(i, self.initial, ports=own) for i, own in ports.items()}
+        self.founders = list(self.servers.values())
+        for server in self.founders:
+            server.while_unready = self.bootstrap
+
+    def bootstrap(self):
+        """Founds the ensemble if all founders wait for that, and it has never been founded."""
+        if not self.awaits_bootstrap:
+            return
+        answers = [server.http("/readyz") for server in self.founders]
+        if all("pando bootstrap" in text for _, text in answers):
+            first = self.founders[0]
+            credential = first.data_dir / "admin.auth"
+            first.pando("bootstrap", *self.client_flags,
+                        *(["--auth-file", credential] if credential.exists() else []))
+        elif all(status != 200 for status, _ in answers):
+            return
+        self.awaits_bootstrap = False
 
     def make(self, server_id, *flags, **options):
         """Returns another server, without starting it or adding it to `servers`."""
@@ -257,6 +288,7 @@ class Ensemble:
     def leader(self, other_than=None):
         """Waits for a leader and returns it."""
         def leads():
+            self.bootstrap()
             status = self.status()
             server = status and self.servers.get(status["leader_id"])
             return server if server is not other_than else None

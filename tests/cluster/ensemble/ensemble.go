@@ -3,6 +3,7 @@
 package ensemble
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"pando.test/cluster/client"
+	pandov1 "pando.test/cluster/gen/pando/v1"
 	"pando.test/cluster/network"
 	"pando.test/cluster/pandod"
 )
@@ -21,6 +23,9 @@ import (
 var small = map[string]string{
 	"wal-segment-bytes": "1MiB", "snapshot-wal-bytes": "2MiB", "disk-reserve": "16MiB",
 }
+
+// clusterID is the --cluster-id of all members.
+const clusterID = "5f3a9c01d27be845"
 
 // Ensemble is an ensemble of servers. Only Endpoints is safe for concurrent use.
 type Ensemble struct {
@@ -32,6 +37,7 @@ type Ensemble struct {
 	pool             *client.Pool
 	ports            *pandod.Ports
 	lastID           int // the highest so far; a removed member keeps its data directory
+	founded          bool
 
 	mutex     sync.Mutex
 	endpoints []client.Endpoint
@@ -97,6 +103,7 @@ func (e *Ensemble) newMember(id int) (*Member, error) {
 		flags:    maps.Clone(small),
 		binary:   "pandod",
 	}
+	member.SetFlag("cluster-id", clusterID)
 	var err error
 	if member.client, err = e.Network.NewFront(id); err != nil {
 		return nil, err
@@ -105,10 +112,22 @@ func (e *Ensemble) newMember(id int) (*Member, error) {
 	return member, err
 }
 
-// Start starts all members at once, and waits until all are ready.
+// Start starts all members at once, and waits until all are ready. At their first start, it founds
+// their ensemble as `pando bootstrap` does.
 func (e *Ensemble) Start() error {
 	for _, member := range e.Members {
 		if err := member.Spawn(); err != nil {
+			return err
+		}
+	}
+	if !e.founded {
+		e.founded = true
+		err := e.change("found the ensemble",
+			func(ctx context.Context, service pandov1.ClusterServiceClient) error {
+				_, err := service.Bootstrap(ctx, &pandov1.BootstrapRequest{})
+				return err
+			})
+		if err != nil {
 			return err
 		}
 	}

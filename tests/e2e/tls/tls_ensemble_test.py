@@ -23,6 +23,7 @@ class TlsEnsembleTest(harness.TestCase):
         ensemble = harness.Ensemble(self.folder, *flags, count=count)
         self.addCleanup(ensemble.close)
         if any(flag.startswith("--tls-cert") for flag in flags):
+            ensemble.client_flags = self.certs.client_flags()
             for server in ensemble.servers.values():
                 server.https = ssl._create_unverified_context()
         return ensemble
