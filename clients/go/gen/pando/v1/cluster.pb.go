@@ -144,7 +144,7 @@ func (MemberRole) EnumDescriptor() ([]byte, []int) {
 type MemberHealth int32
 
 const (
-	// This server knows no verdict: there is no leader, or not all servers are upgraded.
+	// This server knows no verdict: for example, there is no leader.
 	MemberHealth_MEMBER_HEALTH_UNSPECIFIED MemberHealth = 0
 	// It acknowledges writes in time.
 	MemberHealth_MEMBER_HEALTH_HEALTHY MemberHealth = 1
@@ -360,7 +360,7 @@ type MemberStatus struct {
 	// Memory that the tree takes on the member. Set only in the row of the server that answered.
 	TreeBytes int64 `protobuf:"varint,13,opt,name=tree_bytes,json=treeBytes,proto3" json:"tree_bytes,omitempty"`
 	// The limit on tree_bytes, at which the member refuses writes that would grow the tree. Set only
-	// in the row of the server that answered, and not before version 0.6.0.
+	// in the row of the server that answered.
 	TreeBytesMax  int64 `protobuf:"varint,14,opt,name=tree_bytes_max,json=treeBytesMax,proto3" json:"tree_bytes_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -513,7 +513,7 @@ type ServerState struct {
 	LastLogTerm int64 `protobuf:"varint,7,opt,name=last_log_term,json=lastLogTerm,proto3" json:"last_log_term,omitempty"`
 	// Revision of the last entry in its log, which need not be committed.
 	LastLogRevision int64 `protobuf:"varint,8,opt,name=last_log_revision,json=lastLogRevision,proto3" json:"last_log_revision,omitempty"`
-	// One of empty, restored, disowned, joining, repairing and member. Not set before version 0.5.0.
+	// One of empty, restored, disowned, joining, repairing and member.
 	Phase string `protobuf:"bytes,9,opt,name=phase,proto3" json:"phase,omitempty"`
 	// Itself and, while it belongs to no ensemble, the servers that are connected to it or are in its
 	// --initial-cluster. Each has the role that it would have as a member.
@@ -801,7 +801,7 @@ type StatusResponse struct {
 	ZookeeperMove *ZooKeeperMove `protobuf:"bytes,4,opt,name=zookeeper_move,json=zookeeperMove,proto3" json:"zookeeper_move,omitempty"`
 	// At most 20, the highest first.
 	HighSequences []*HighSequence `protobuf:"bytes,5,rep,name=high_sequences,json=highSequences,proto3" json:"high_sequences,omitempty"`
-	// The server that answered. Not set before version 0.4.0.
+	// The server that answered.
 	Server        *ServerState `protobuf:"bytes,6,opt,name=server,proto3" json:"server,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

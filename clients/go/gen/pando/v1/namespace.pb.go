@@ -375,8 +375,7 @@ type CreateNamespaceRequest struct {
 	// If set, a missing top node is not created. Members with the role WRITE may then create and
 	// delete it, whatever the ACL of its parent says.
 	MembersOwnTopNode bool `protobuf:"varint,4,opt,name=members_own_top_node,json=membersOwnTopNode,proto3" json:"members_own_top_node,omitempty"`
-	// Its first members, so that the users of existing nodes are never refused. Until all servers
-	// run 0.5.0 or later, the field is ignored, and only Grant adds members.
+	// Its first members, so that the users of existing nodes are never refused.
 	Members       []*NamespaceMember `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -74,9 +74,8 @@ type NamespaceServiceClient interface {
 	// Errors: PERMISSION_DENIED, NO_NODE, INVALID_ARGUMENT (it is not a member).
 	// Retries: safe; fails with INVALID_ARGUMENT if the first try was applied.
 	Revoke(ctx context.Context, in *RevokeRequest, opts ...grpc.CallOption) (*RevokeResponse, error)
-	// Returns the call's root. A server without this rpc would ignore a root, so a client with one
-	// calls this first. It succeeds only if every member of the ensemble knows roots.
-	// Errors: INVALID_ARGUMENT (the ensemble's upgrade is not finished), NO_LEADER.
+	// Returns the call's root.
+	// Errors: NO_LEADER.
 	// Retries: always safe.
 	GetRoot(ctx context.Context, in *GetRootRequest, opts ...grpc.CallOption) (*GetRootResponse, error)
 }
@@ -193,9 +192,8 @@ type NamespaceServiceServer interface {
 	// Errors: PERMISSION_DENIED, NO_NODE, INVALID_ARGUMENT (it is not a member).
 	// Retries: safe; fails with INVALID_ARGUMENT if the first try was applied.
 	Revoke(context.Context, *RevokeRequest) (*RevokeResponse, error)
-	// Returns the call's root. A server without this rpc would ignore a root, so a client with one
-	// calls this first. It succeeds only if every member of the ensemble knows roots.
-	// Errors: INVALID_ARGUMENT (the ensemble's upgrade is not finished), NO_LEADER.
+	// Returns the call's root.
+	// Errors: NO_LEADER.
 	// Retries: always safe.
 	GetRoot(context.Context, *GetRootRequest) (*GetRootResponse, error)
 	mustEmbedUnimplementedNamespaceServiceServer()

@@ -152,7 +152,7 @@ type OpenResponse struct {
 	Token []byte `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
 	// The timeout that was granted.
 	TimeoutMs int64 `protobuf:"varint,4,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
-	// Whether all servers accept a create that shares the data of a set, as described at
+	// Always true: a create may share the data of a set, as described at
 	// TransactRequest.else_operations.
 	AcceptsSharedData bool `protobuf:"varint,5,opt,name=accepts_shared_data,json=acceptsSharedData,proto3" json:"accepts_shared_data,omitempty"`
 	unknownFields     protoimpl.UnknownFields

@@ -1710,7 +1710,7 @@ type CheckOperation struct {
 	// Fails unless Stat.version equals this. Absent: any version.
 	ExpectedVersion *int64 `protobuf:"varint,2,opt,name=expected_version,json=expectedVersion,proto3,oneof" json:"expected_version,omitempty"`
 	// Fails with BAD_VERSION unless Stat.acl_version equals this in its lower 32 bits. Absent: any
-	// version. Servers before 0.4.0 ignore it.
+	// version.
 	ExpectedAclVersion *int64 `protobuf:"varint,3,opt,name=expected_acl_version,json=expectedAclVersion,proto3,oneof" json:"expected_acl_version,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
@@ -2131,7 +2131,7 @@ type TransactRequest struct {
 	ThenOperations []*TransactOperation `protobuf:"bytes,3,rep,name=then_operations,json=thenOperations,proto3" json:"then_operations,omitempty"`
 	// May be empty: the transaction then changes nothing. If this is one create with an empty path
 	// and no data, and then_operations is one set, the create takes the path and the data of that
-	// set. Older servers refuse this form; see OpenResponse.accepts_shared_data.
+	// set.
 	ElseOperations []*TransactOperation `protobuf:"bytes,4,rep,name=else_operations,json=elseOperations,proto3" json:"else_operations,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
