@@ -15,13 +15,8 @@ add_custom_target(go_client DEPENDS ${binary})
 set(left_out TestPipelineThroughput TestIdleSession TestExamples TestSpreading TestAMoveHas.*
   TestNameWithAddresses TestRestoreRefused TestSlowCallback)
 list(JOIN left_out | left_out)
-# The two halves mostly wait, so they run at the same time.
-set(halves 0 1)
-set(initials_of_halves A-O ^A-O)
-foreach(half initials IN ZIP_LISTS halves initials_of_halves)
-  pando_test(go_client_${half} WEIGHT 2 LABELS go NEEDS go_client COMMAND ${binary} -test.v
-    -test.run "^(Test|Example|Fuzz)[${initials}]" -test.skip "^(${left_out})$")
-endforeach()
+pando_test(go_client WEIGHT 4 LABELS go NEEDS go_client COMMAND ${binary} -test.v
+  -test.skip "^(${left_out})$")
 
 # tests/cluster makes the same stubs, with generators of the same versions.
 pando_test(go_client_stubs LABELS go NEEDS cluster_stubs COMMAND diff -r -I "^// .*protoc  *v"

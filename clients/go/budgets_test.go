@@ -52,7 +52,7 @@ func rate(t *testing.T,
 
 // Measures reads, because the rate of writes depends on the disks.
 func TestPipelineThroughput(t *testing.T) {
-	w := newWorld(t)
+	w := newSoleWorld(t)
 	endpoint := w.endpoints[w.leader()-1]
 	session := w.connect(pando.Options{Endpoints: []string{endpoint}})
 	connection := must(grpc.NewClient(endpoint,
@@ -109,7 +109,7 @@ func waits(t *testing.T, process int) (count int64) {
 // Counts the 20 ms intervals in which any thread of the process ran. All the work that one
 // KeepAlive causes, on several threads, fits into one interval.
 func TestIdleSession(t *testing.T) {
-	w := newWorld(t)
+	w := newSoleWorld(t)
 	command := exec.Command(must(filepath.Abs(os.Args[0]))(t))
 	command.Env = append(os.Environ(), idleVariable+"="+strings.Join(w.endpoints, ","))
 	command.Stderr = os.Stderr

@@ -211,7 +211,6 @@ func (s *core) open(ctx context.Context, on *link) error {
 		return err
 	}
 	s.heard(opened.Header)
-	s.lineage.sharesData.Store(opened.AcceptsSharedData)
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
 	s.id, s.token = opened.SessionId, string(opened.Token)

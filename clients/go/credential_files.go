@@ -1,6 +1,7 @@
 package pando
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -11,9 +12,6 @@ import (
 	"strings"
 	"unicode"
 	"unicode/utf8"
-
-	encodings "golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 const (
@@ -83,7 +81,7 @@ func IdentitiesFromFile(path string) func(context.Context) ([]string, error) {
 	}
 }
 
-// readCredentials returns the content of a file that is neither empty nor too large.
+// readCredentials returns the content of a file that is UTF-8, and neither empty nor too large.
 func readCredentials(path string, bytesMax int) ([]byte, error) {
 	file, err := os.Open(path)
 	if err != nil {
@@ -99,24 +97,30 @@ func readCredentials(path string, bytesMax int) ([]byte, error) {
 	case len(content) > bytesMax:
 		return nil, fmt.Errorf("the file has more than %d bytes", bytesMax)
 	}
-	return content, nil
+	return content, checkText(content)
+}
+
+// checkText also refuses the byte 0, because UTF-16 without a byte order mark would pass as UTF-8.
+func checkText(content []byte) error {
+	if !utf8.Valid(content) || bytes.IndexByte(content, 0) >= 0 {
+		return errors.New("it must be UTF-8 text: save it as UTF-8")
+	}
+	return nil
 }
 
 // trimmedLines returns all lines of a file, without the blanks around each.
-func trimmedLines(content []byte) ([]string, error) {
-	// A byte order mark selects UTF-16, which Windows PowerShell writes.
-	text, _, err := transform.Bytes(encodings.BOMOverride(transform.Nop), content)
-	lines := strings.Split(toLineFeeds.Replace(string(text)), "\n")
+func trimmedLines(content []byte) []string {
+	lines := strings.Split(toLineFeeds.Replace(string(content)), "\n")
 	for i, line := range lines {
 		lines[i] = trimBlanks(line)
 	}
-	return lines, err
+	return lines
 }
 
 // checkIdentity never quotes the text in its errors, because that may be a password.
 func checkIdentity(text string) error {
-	if !utf8.ValidString(text) || strings.ContainsFunc(text, isASCIIControl) {
-		return errors.New("a credential must be UTF-8 without control characters")
+	if strings.ContainsFunc(text, isASCIIControl) {
+		return errors.New("a credential must not have control characters")
 	}
 	if !beginsWithScheme.MatchString(text) {
 		return errors.New(
@@ -126,12 +130,8 @@ func checkIdentity(text string) error {
 }
 
 func parseIdentities(content []byte) ([]string, error) {
-	lines, err := trimmedLines(content)
-	if err != nil {
-		return nil, err
-	}
 	var identities []string
-	for i, line := range lines {
+	for i, line := range trimmedLines(content) {
 		if line == "" || line[0] == '#' {
 			continue
 		}

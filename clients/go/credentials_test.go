@@ -305,7 +305,6 @@ func TestIdentitiesFile(t *testing.T) {
 		"digest:a:b #c\nx:ä\n",
 		"\ufeff# ours\r\n\r\n\t digest:a:b #c \r\n  # theirs\r\nx:ä",
 		"digest:a:b #c\r\ufeffx:ä\u00a0\r",
-		"\xff\xfe" + strings.Join(strings.Split("digest:a:b #c\r\nx:\xe4", ""), "\x00") + "\x00",
 	} {
 		if got := must(read(text))(t); !slices.Equal(got, []string{"digest:a:b #c", "x:ä"}) {
 			t.Errorf("%q is read as %q", text, got)
@@ -314,12 +313,17 @@ func TestIdentitiesFile(t *testing.T) {
 	for text, problem := range map[string]string{
 		"# nothing\n":                     "no credential",
 		"x:y\r\n\r\n\"digest:a:secret\"":  "line 3",
-		"digest:a:secret\xff":             "line 1",
-		"x:y\ndigest:a:secret\x00":        "line 2",
+		"digest:a:secret\xff":             "must be UTF-8",
+		"\xff\xfex\x00:\x00y\x00":         "must be UTF-8",
+		"x\x00:\x00y\x00":                 "must be UTF-8",
+		"\x00x\x00:\x00y":                 "must be UTF-8",
+		"x:y\ndigest:a:secret\a":          "line 2",
 		strings.Repeat("#", 64<<10) + " ": "more than 65536 bytes",
 	} {
 		_, err := read(text)
 		says(t, err, file, problem)
 		same(t, strings.Contains(err.Error(), "secret"), false)
 	}
+	swap(t, file, "\xff\xfe-\x00")
+	says(t, second(pando.TLSFromFiles(file, "", "")(t.Context())), file, "must be UTF-8")
 }

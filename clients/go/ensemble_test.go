@@ -4,12 +4,14 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
@@ -45,8 +47,12 @@ type answer struct {
 	Profiles        profileTable
 }
 
-// All tests share one ensemble. newWorld restarts the servers that the previous test has killed.
-var shared *ensemble
+// The tests mostly wait, so this many run at once by default.
+const parallelTests = 4
+
+// The ensembles that no test uses at the moment. A test restarts the servers that the previous one
+// has killed.
+var idleEnsembles = make(chan *ensemble, parallelTests)
 
 func TestMain(m *testing.M) {
 	if os.Getenv(idleVariable) != "" {
@@ -60,15 +66,13 @@ func TestMain(m *testing.M) {
 	if os.Getenv("PANDO_BIN") == "" { // for pandotest
 		os.Setenv("PANDO_BIN", filepath.Join("..", "..", "build", "release", "bin"))
 	}
-	os.Exit(func() int {
-		var err error
-		if shared, err = newEnsemble(); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			return 1
-		}
-		defer shared.close()
-		return m.Run()
-	}())
+	if err := flag.Set("test.parallel", strconv.Itoa(parallelTests)); err != nil {
+		panic(err)
+	}
+	m.Run()
+	for len(idleEnsembles) > 0 {
+		(<-idleEnsembles).close()
+	}
 }
 
 func newEnsemble() (*ensemble, error) {
@@ -112,15 +116,36 @@ func (e *ensemble) read() (answer, error) {
 	return a, nil
 }
 
-// world gives each test its own node, and closes its sessions when it ends.
+// world gives each test its own ensemble and node, and closes its sessions when it ends.
 type world struct {
 	*testing.T
 	*ensemble
 	root string
 }
 
+// newWorld lets the test run beside others, unless speeds are enforced.
 func newWorld(t *testing.T) *world {
-	w := &world{T: t, ensemble: shared}
+	if !boundsApply {
+		t.Parallel()
+	}
+	return newSoleWorld(t)
+}
+
+// newSoleWorld is for a test that measures or changes the whole process, and so runs alone.
+func newSoleWorld(t *testing.T) *world {
+	w := &world{T: t}
+	select {
+	case w.ensemble = <-idleEnsembles:
+	default:
+		w.ensemble = must(newEnsemble())(t)
+	}
+	t.Cleanup(func() {
+		select {
+		case idleEnsembles <- w.ensemble:
+		default:
+			w.close()
+		}
+	})
 	w.heal()
 	created := must(w.connect(pando.Options{}).Create(w.Context(), &pandov1.CreateRequest{
 		Path: "/test-", Sequential: true}))(t)

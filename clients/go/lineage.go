@@ -32,7 +32,6 @@ type lineage struct {
 	first      *core
 	began      time.Time
 	shutOut    atomic.Bool  // the last successor was denied, which has been logged
-	sharesData atomic.Bool  // as in the response that has opened the newest session
 	renewals   atomic.Int64 // how often its sessions have finished renewing their identities
 	elections  sync.Map     // its keys are the *denial of each loop over Leaderships or Observe
 	observers  sync.Map     // its keys are the *observer of each loop over Observe

@@ -115,12 +115,8 @@ func (s *Session) SetDataIfVersion(ctx context.Context, path string, data []byte
 // DefaultACL. It is one atomic request, and returns the node's Stat. It needs the permission to
 // write or create the node, and also to read it if it exists.
 func (s *Session) Put(ctx context.Context, path string, data []byte) (*pandov1.Stat, error) {
+	// A create without a path takes the path and the data of the set, so they are sent only once.
 	create := &pandov1.CreateRequest{CreateParents: true}
-	// If the servers support it, the create omits its path and data and takes those of the set, so
-	// that the data is sent only once.
-	if !s.lineage.sharesData.Load() {
-		create.Path, create.Data = path, data
-	}
 	response, err := s.Txn().If(IfExists(path)).Then(OpSet(path, data)).Else(Op(create)).Commit(ctx)
 	if err != nil {
 		// The caller did not ask for a transaction, so the error must not name an operation of one.

@@ -83,7 +83,7 @@ type Options struct {
 func splitEndpoints(lists []string) ([]string, error) {
 	text := strings.ReplaceAll(strings.Join(lists, ","), "\ufeff", "")
 	var endpoints []string
-	separates := func(r rune) bool { return r == ',' || isLineEnd(r) }
+	separates := func(r rune) bool { return r == ',' || r == '\n' || r == '\r' }
 	for item := range strings.FieldsFuncSeq(text, separates) {
 		item = strings.TrimSpace(item)
 		if strings.ContainsFunc(item, unicode.IsSpace) {

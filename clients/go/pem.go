@@ -5,14 +5,20 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// TLSFromPEM returns a configuration for Options.TLS from the contents of PEM files, which may have
-// a byte order mark, any line ends, and indentation. Without ca, the system's CAs are trusted.
-// certificate and key are the client's own, for mutual TLS, and may both be empty. The key is in
-// PKCS #8, PKCS #1 or SEC 1 form, and not encrypted.
+// TLSFromPEM returns a configuration for Options.TLS from the contents of PEM files in UTF-8, which
+// may have a byte order mark, any line ends, and indentation. Without ca, the system's CAs are
+// trusted. certificate and key are the client's own, for mutual TLS, and may both be empty. The key
+// is in PKCS #8, PKCS #1 or SEC 1 form, and not encrypted.
 func TLSFromPEM(ca, certificate, key []byte) (*tls.Config, error) {
+	for i, text := range [][]byte{ca, certificate, key} {
+		if err := checkText(text); err != nil {
+			return nil, fmt.Errorf("pando: tls %s: %w", []string{"ca", "certificate", "key"}[i], err)
+		}
+	}
 	config := &tls.Config{}
 	if len(ca) > 0 {
 		config.RootCAs = x509.NewCertPool()
@@ -35,22 +41,8 @@ func TLSFromPEM(ca, certificate, key []byte) (*tls.Config, error) {
 	return config, nil
 }
 
-// cleanPEM drops all bytes that are not ASCII, which removes byte order marks and decodes UTF-16.
-// It also removes indentation and blank lines.
+// cleanPEM removes byte order marks, indentation and blank lines.
 func cleanPEM(text []byte) string {
-	ascii := strings.Map(func(r rune) rune {
-		if r == 0 || r > '~' {
-			return -1
-		}
-		return r
-	}, string(text))
-	var clean strings.Builder
-	for line := range strings.FieldsFuncSeq(ascii, isLineEnd) {
-		if line = strings.TrimSpace(line); line != "" {
-			clean.WriteString(line + "\n")
-		}
-	}
-	return clean.String()
+	lines := slices.DeleteFunc(trimmedLines(text), func(line string) bool { return line == "" })
+	return strings.Join(lines, "\n") + "\n"
 }
-
-func isLineEnd(r rune) bool { return r == '\n' || r == '\r' }

@@ -15,7 +15,7 @@ const profileBytesMax = 1 << 20
 
 var (
 	profileEndpoint = regexp.MustCompile(
-		`^(?:\[[\w.:%-]+\]|[\w.-]+):([0-9]+)(?:/[^\x00-\x20\x7f\x{fffd}]*)?$`)
+		`^(?:\[[\w.:%-]+\]|[\w.-]+):([0-9]+)(?:/[^\x00-\x20\x7f]*)?$`)
 	profileServerName = regexp.MustCompile(`^[\w.:-]+$`)
 	// Matches the text of a profile that was passed in place of its path. An error about a missing
 	// file would otherwise print its secrets.
@@ -106,13 +106,11 @@ func (p *profile) parse(content []byte) error {
 	if len(content) > profileBytesMax {
 		return errors.New("it is larger than 1 MiB")
 	}
-	lines, err := trimmedLines(content)
-	if err != nil || strings.Contains(strings.Join(lines, ""), "\x00") {
-		return errors.New("it is not text; save it as UTF-8")
-	}
+	lines := trimmedLines(content)
 	seen := map[string]bool{}
 	for i := 0; i < len(lines); {
 		count := 1
+		var err error
 		if strings.HasPrefix(lines[i], "-----BEGIN ") {
 			count, err = p.readBlock(lines[i:])
 		} else if lines[i] != "" && lines[i][0] != '#' {

@@ -100,7 +100,7 @@ func TestTheLeaderComesBack(t *testing.T) {
 }
 
 func TestQuickstart(t *testing.T) {
-	w := newWorld(t)
+	w := newSoleWorld(t)
 	readme := string(must(os.ReadFile("README.md"))(t))
 	blocks := regexp.MustCompile("(?s)```go\n(.*?)```").FindAllStringSubmatch(readme, -1)
 	own := string(must(os.ReadFile("quickstart_test.go"))(t))

@@ -99,7 +99,7 @@ func TestTypedErrors(t *testing.T) {
 }
 
 func TestNoEndpointUp(t *testing.T) {
-	w := newWorld(t)
+	w := newSoleWorld(t)
 	nobody := []string{w.ask("nobody").Endpoint, w.ask("nobody").Endpoint}
 	busy := cpuTime(t)
 	takes(t, 2*time.Second, 2500*time.Millisecond, func() {
@@ -145,7 +145,7 @@ func footprint(t *testing.T) (sockets, goroutines int) {
 }
 
 func TestLeavesNothing(t *testing.T) {
-	w := newWorld(t)
+	w := newSoleWorld(t)
 	nobody, silent := w.ask("nobody").Endpoint, w.ask("silent").Endpoint
 	sockets, goroutines := footprint(t)
 	for range 10 {

@@ -5,12 +5,24 @@
 
 import { spawnSync } from "node:child_process";
 import * as fs from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { generate } from "./stubs.js";
 
 const PROTOS = "../../protos";
+const STUB_OPTIONS = [
+  "outputServices=grpc-js",
+  "outputServices=generic-definitions", // They name the type of each rpc's request.
+  "outputClientImpl=false", // The session makes the calls.
+  "forceLong=bigint",
+  "oneof=unions-value",
+  "removeEnumPrefix=true",
+  "useExactTypes=false",
+  "env=node",
+  "esModuleInterop=true",
+  "importSuffix=.js",
+  "outputJsonMethods=false",
+  "exportCommonSymbols=false",
+];
 
 function run(command, ...words) {
   // The output goes to stderr, so that `npm pack` prints nothing but the name of the package.
@@ -33,19 +45,30 @@ function installTools() {
   }
 }
 
+function generateStubs() {
+  fs.rmSync("src/gen", { recursive: true, force: true });
+  fs.mkdirSync("src/gen");
+  run(
+    "protoc",
+    `-I${PROTOS}`,
+    "--plugin=node_modules/.bin/protoc-gen-ts_proto",
+    "--ts_proto_out=src/gen",
+    `--ts_proto_opt=${STUB_OPTIONS.join(",")}`,
+    ...fs.globSync(join(PROTOS, "pando/v1/*.proto")),
+    join(PROTOS, "pando/internal/v1/error.proto"),
+  );
+}
+
 process.chdir(fileURLToPath(new URL(".", import.meta.url)));
-const scratch = fs.mkdtempSync(join(tmpdir(), "pando-stubs-"));
 try {
   if (!fs.existsSync(PROTOS)) {
     throw new Error(`${PROTOS} is missing: build the package in a checkout of Pando`);
   }
   installTools();
-  generate(run, PROTOS, scratch);
+  generateStubs();
   fs.rmSync("dist", { recursive: true, force: true });
   run("node_modules/.bin/tsc");
 } catch (error) {
   console.error(`pando-client: ${error.message}`);
   process.exitCode = 1;
-} finally {
-  fs.rmSync(scratch, { recursive: true });
 }

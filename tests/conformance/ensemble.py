@@ -33,8 +33,6 @@ are those of PANDO_BIN (build/release/bin).
   balancer               {"endpoint": ...}      HAProxy, which sends each call to the next server
   balancer apart         {"endpoint": ...}      the same, but Pipelines go to the leader, watch
                          streams to a follower and all other calls to the other follower
-  balancer rootless      {"endpoint": ...}      HAProxy, which hides roots and the rpc GetRoot: the
-                         ensemble answers like servers that are older than roots
   balancer fragile       {"endpoint": ...}      HAProxy, for which `silence` stops the first watch
                          stream and no other call
   fickle RPC             {"endpoint": ...}      HAProxy, for which `silence` stops the calls of
@@ -241,14 +239,14 @@ class Commands:
         servers = [leader.endpoint, *(one.endpoint for one in self._ensemble.followers())]
         # Each list starts at another server, so that a client's first streams are apart, too.
         turns = [servers[i:] + servers[:i] for i in range(3)]
-        ways = {"each": turns, "apart": [turn[:1] for turn in turns], "rootless": [servers[:1]] * 3}
+        ways = {"each": turns, "apart": [turn[:1] for turn in turns]}
         if how == "fragile":
             front = self._front_for(leader)
             ways[how] = [servers[:1], [front, leader.endpoint], servers[:1]]
         pipelines, watches, others = ways[how]
         proxy = reverse_proxies.HaProxy(
             self._folder, pipelines=pipelines, watches=watches, others=others,
-            hides_roots=how == "rootless", preexec_fn=die_with_parent)
+            preexec_fn=die_with_parent)
         self._others.append(proxy)
         if how == "fragile":
             self._fronts[proxy.endpoint] = self._fronts.pop(front)
@@ -367,7 +365,7 @@ class Commands:
     def profiles(self):
         secure = self._other_server(Initialized).found()
         self._profiles = Profiles(secure, self._other_server().start())
-        return {"profiles": self._profiles.table()}
+        return {"profiles": self._profiles.table(reads_utf16=False)}
 
     def reissue(self):
         self._profiles.reissue()

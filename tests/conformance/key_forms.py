@@ -41,6 +41,7 @@ def make(folder: pathlib.Path) -> dict[str, list[Texts]]:
         {**ec, "name": "EC, PKCS#8", "key": _openssl("pkey", given=ec["key"])},
         {**ec, "name": "certificate and key in one file", "certificate": both, "key": both},
         saved("byte order mark and CRLF", "\ufeff", "\r\n"),
+        saved("after a comment that is not ASCII", "# Zoë's\n", "\n"),
         saved("CR", "", "\r"),
         saved("indented, with blank lines", "\n  ", " \n\n  "),
     ]

@@ -49,8 +49,8 @@ class Profiles:
         self._full = self._endpoints + AUTH + self._pem
         self._without_tls = f"endpoints = {plain.endpoint}/shop\ntls = off\n{AUTH}"
 
-    def table(self):
-        """Returns:
+    def table(self, reads_utf16=True):
+        """Only the command line reads UTF-16, with a byte order mark. Returns:
 
         usable       path, and the node that a session with it can read
         unusable     path, and the texts that the error says, at once and without a server
@@ -58,15 +58,22 @@ class Profiles:
         distrusting  paths of profiles with which a client must refuse their server
         renewable    the path of the profile that `reissue` and `downgrade` replace
         """
+        usable, unusable = list(self._usable()), self._unusable()
+        for encoding in "utf-16-le", "utf-16-be":
+            text = ("\ufeff" + self._full.replace("\n", "\r\n")).encode(encoding)
+            if reads_utf16:
+                usable.append((encoding, text, "/private"))
+            else:
+                unusable.append((encoding, text, "UTF-8"))
         missing = str(self._folder / "missing")
         return {
             "usable": [{"path": self._write(name, text), "node": node}
-                       for name, text, node in self._usable()],
+                       for name, text, node in usable],
             "unusable": [
                 {"path": missing, "says": [missing]},
                 *({"path": text, "says": ["the path of a profile"]} for text in self._texts()),
                 *({"path": (path := self._write(name, text)), "says": [path, says]}
-                  for name, text, says in self._unusable())],
+                  for name, text, says in unusable)],
             "secrets": ["hush", self._key.splitlines()[2]],
             "distrusting": [
                 self._write("TLS by default", self._without_tls.replace("tls = off\n", "")),
@@ -112,9 +119,6 @@ class Profiles:
             "joined with cat": windows.replace("-----BEGIN", "\ufeff-----BEGIN"),
             "CR": full.replace("\n", "\r"),
             "blanks around each line": full.replace("\n", " \t\u00a0\n\n  "),
-            "UTF-16 LE": windows.encode("utf-16-le"),
-            "UTF-16 BE": windows.encode("utf-16-be"),
-            "a comment in Latin-1": b"# gr\xfcn\n" + full.encode(),
             "the largest": full.encode().ljust(BYTES_MAX, b"#"),
         }.items():
             yield name, text, "/private"
@@ -135,8 +139,9 @@ class Profiles:
         return [
             ("only PEM", self._pem, "endpoints = HOST:PORT is missing"),
             ("too large", full.encode().ljust(BYTES_MAX + 1, b"#"), "larger than"),
-            ("UTF-32", full.encode("utf-32"), "save it as UTF-8"),
-            ("UTF-16 without a mark", full.encode("utf-16-le"), "save it as UTF-8"),
+            ("UTF-32", full.encode("utf-32"), "UTF-8"),
+            ("UTF-16 without a mark", full.encode("utf-16-le"), "UTF-8"),
+            ("a comment in Latin-1", b"# gr\xfcn\n" + full.encode(), "UTF-8"),
             ("a bare password", start + "digest:ann:hush", f"line 2: {unknown}"),
             ("a bare password with a sign", start + "\r\n\r\nhush=", f"line 4: {unknown}"),
             ("a misspelled name", start + "auht = digest:ann:hush", f"line 2: {unknown}"),
@@ -155,7 +160,7 @@ class Profiles:
             ("no scheme", start + "auth = hush", "line 2: a credential has the form"),
             ("a quoted password", start + 'auth = "digest:a:hush"', "line 2: a credential has"),
             ("a password in Latin-1", (start + "auth = digest:a:hush\xfc").encode("latin-1"),
-             "line 2: a credential must be UTF-8"),
+             "UTF-8"),
             ("a third state", start + "tls = true", "line 2: tls must be on or off"),
             ("a quoted name", start + 'tls-server-name = "a"', "line 2: tls-server-name must"),
             ("off with a CA", start + "tls = off\n" + ca, "contradicts"),

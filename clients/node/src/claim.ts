@@ -14,7 +14,7 @@ import {
   unavailable,
 } from "./errors.js";
 import type { RequestHeader, ResponseHeader } from "./gen/pando/v1/common.js";
-import type { LockRequest, LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
+import { type LockRequest, type LockResponse, UnlockRequest } from "./gen/pando/v1/lock.js";
 import { type Compare, CompareSubject } from "./gen/pando/v1/tree.js";
 import { PlaceWatch } from "./place.js";
 import type { CallOptions } from "./requests.js";
@@ -112,7 +112,7 @@ async function wait(
       if (place !== undefined) {
         void leave(core, rpcs, { ownershipPath: place.ownershipPath });
       } else if (attemptsCount > 1 || !(thrown instanceof UnauthenticatedError)) {
-        void leave(core, rpcs, { ownershipPath: "", name: request.name, claimId });
+        void leave(core, rpcs, { name: request.name, claimId });
       }
       // NO_NODE: the place was deleted while it waited, or as soon as it was granted.
       if (signal?.aborted || !(thrown instanceof NoNodeError)) {
@@ -135,11 +135,8 @@ function classify(thrown: PandoError, leftMs: number): never {
 }
 
 /** Repeats the release until the place is gone or the session has ended. It never throws. */
-async function leave(
-  core: Core,
-  rpcs: QueueRpcs,
-  request: Omit<UnlockRequest, "header">,
-): Promise<void> {
+async function leave(core: Core, rpcs: QueueRpcs, place: Partial<UnlockRequest>): Promise<void> {
+  const request = UnlockRequest.fromPartial(place);
   const silenceMaxMs = Math.min(core.settings.operationTimeoutMs, CALL_SILENCE_MAX_MS);
   for (let hasWarned = false; !core.isOver; hasWarned = true) {
     try {

@@ -73,8 +73,6 @@ export class Core implements Lease {
   readonly settings: Settings;
   id = 0n;
   timeoutMs: number;
-  /** This is OpenResponse.acceptsSharedData. */
-  sharesData = false;
   state: SessionEvent | undefined;
   readonly ownHolds = new OwnHolds();
   readonly pipelineSilence = new SilenceLimit();
@@ -325,7 +323,6 @@ export class Core implements Lease {
     }
     this.heard(opened.header);
     this.#token = opened.token;
-    this.sharesData = opened.acceptsSharedData === true;
     this.timeoutMs = Number(opened.timeoutMs);
     this.id = opened.sessionId;
   }

@@ -4,6 +4,7 @@ import { X509Certificate } from "node:crypto";
 import { readFile, stat } from "node:fs/promises";
 import type { TlsFiles } from "./options.js";
 import { cleanPem } from "./pem.js";
+import { decode, trimmedLines } from "./text.js";
 import { Security } from "./tls.js";
 
 // The command line has the same limits.
@@ -24,7 +25,7 @@ export async function readTlsFiles(files: TlsFiles): Promise<Security> {
 
 /** Reads the format of `pando --auth-file`. No error quotes a line, which may be a password. */
 export async function readIdentitiesFile(path: string): Promise<string[]> {
-  const lines = trimmedLines(await readBytes(path, IDENTITIES_BYTES_MAX));
+  const lines = trimmedLines(await readText(path, IDENTITIES_BYTES_MAX));
   const identities: string[] = [];
   for (const [index, line] of lines.entries()) {
     if (line === "" || line.startsWith("#")) {
@@ -46,28 +47,9 @@ export function checkIdentity(text: string, where = ""): void {
     const form = "SCHEME:CREDENTIAL, without quotes, like digest:user:password";
     throw new RangeError(`${where}a credential has the form ${form}`);
   }
-  if (/[\p{Cc}\ufffd]/u.test(text)) {
-    throw new RangeError(`${where}a credential must be UTF-8 without control characters`);
+  if (/\p{Cc}/u.test(text)) {
+    throw new RangeError(`${where}a credential must not have control characters`);
   }
-}
-
-/** Returns all lines of a file, without the blanks around each. */
-export function trimmedLines(bytes: Buffer): string[] {
-  return decode(bytes)
-    .split(/\r\n|\r|\n/)
-    .map(trimBlanks);
-}
-
-/** Text that is copied from a web page may bring zero-width spaces. */
-export function trimBlanks(text: string): string {
-  return text.replace(/^[\s\u200b]+|[\s\u200b]+$/g, "");
-}
-
-/** Decodes UTF-8, or the UTF-16 with a byte order mark that Windows' programs write. */
-function decode(bytes: Buffer): string {
-  const mark = bytes.toString("hex", 0, 2);
-  const encoding = { fffe: "utf-16le", feff: "utf-16be" }[mark] ?? "utf-8";
-  return new TextDecoder(encoding).decode(bytes);
 }
 
 async function readPem(
@@ -78,9 +60,9 @@ async function readPem(
   if (path === undefined) {
     return undefined;
   }
-  const bytes = await readBytes(path);
+  const text = await readText(path);
   try {
-    const pem = cleanPem(name, bytes, label);
+    const pem = cleanPem(name, text, label);
     if (label === "CERTIFICATE") {
       new X509Certificate(pem); // Node would silently ignore a CA that is half written.
     }
@@ -90,7 +72,11 @@ async function readPem(
   }
 }
 
-export async function readBytes(path: string, bytesMax = PEM_BYTES_MAX): Promise<Buffer> {
+export async function readText(path: string, bytesMax = PEM_BYTES_MAX): Promise<string> {
+  return decode(path, await readBytes(path, bytesMax));
+}
+
+async function readBytes(path: string, bytesMax: number): Promise<Buffer> {
   try {
     const found = await stat(path);
     if (!found.isFile()) {

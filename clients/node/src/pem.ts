@@ -1,15 +1,12 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
+import { decode, trimmedLines } from "./text.js";
 
 /**
  * Returns a PEM text without byte order marks, indentation and blank lines, and with LF as the line
  * end. Throws a RangeError, with `name`, if it has no block with `label`.
  */
 export function cleanPem(name: string, text: string | Buffer, label: string): Buffer {
-  // PEM is ASCII, so all other bytes are dropped. That also turns UTF-16 into ASCII.
-  const pem = Buffer.from(text as string)
-    .toString("latin1")
-    .split(/[\r\n]/)
-    .map((line) => line.replace(/[^ -~]/g, "").trim())
+  const pem = trimmedLines(decode(`tls ${name}`, Buffer.from(text as string)))
     .filter((line) => line !== "")
     .join("\n");
   if (!new RegExp(`^-----BEGIN [A-Z0-9 ]*${label}-----$`, "m").test(pem)) {

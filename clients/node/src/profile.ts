@@ -1,12 +1,13 @@
 /** Reads profiles (docs/formats/profile.md). No error repeats a value, which may be a secret. */
 
 import { X509Certificate } from "node:crypto";
-import { checkIdentity, readBytes, trimBlanks, trimmedLines } from "./files.js";
+import { checkIdentity, readText } from "./files.js";
 import { splitRoot } from "./root.js";
+import { trimBlanks, trimmedLines } from "./text.js";
 import { Security } from "./tls.js";
 
 const BYTES_MAX = 1 << 20;
-const ENDPOINT = /^(?:\[[\w.:%-]+\]|[\w.-]+):(\d+)(?:\/[^\p{Cc} \ufffd]*)?$/u;
+const ENDPOINT = /^(?:\[[\w.:%-]+\]|[\w.-]+):(\d+)(?:\/[^\p{Cc} ]*)?$/u;
 
 /** What the lines of a profile say, before they are compared with each other. */
 class Parts {
@@ -92,10 +93,9 @@ export class Profile {
   readonly #path: string;
   readonly #hasTls: boolean;
 
-  private constructor(path: string, bytes: Buffer) {
-    demand(bytes.length <= BYTES_MAX, "it is larger than 1 MiB");
-    const lines = trimmedLines(bytes);
-    demand(!lines.join("").includes("\0"), "it is not text; save it as UTF-8");
+  private constructor(path: string, text: string) {
+    demand(Buffer.byteLength(text) <= BYTES_MAX, "it is larger than 1 MiB");
+    const lines = trimmedLines(text);
     const { endpoints, identities, hasTls, serverName, certificates, keys } = new Parts(lines);
     demand(endpoints.length > 0, "the line endpoints = HOST:PORT is missing");
     demand(
@@ -126,9 +126,9 @@ export class Profile {
       typeof path === "string" && !/[\r\n]|-----BEGIN |endpoints[ \t]*=/.test(path),
       "expected the path of a profile, and not its text",
     );
-    const bytes = await readBytes(path);
+    const text = await readText(path);
     try {
-      return new Profile(path, bytes);
+      return new Profile(path, text);
     } catch (cause) {
       throw new RangeError(`${path}: ${(cause as Error).message}`, { cause });
     }

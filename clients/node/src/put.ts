@@ -6,15 +6,12 @@ import type { Transaction } from "./transaction.js";
 /** Sets or creates a node. `transaction` must be empty. The result is like that of a plain Set. */
 export async function put(
   transaction: Transaction,
-  sharesData: boolean,
   path: string,
   data: Data,
   options: CallOptions,
 ): Promise<SetResponse> {
-  const otherwise = transaction.ifExists(path).set(path, data).else();
-  // If the servers support it, the create omits its path and data and takes those of the set, so
-  // that the data is sent only once.
-  otherwise.create(sharesData ? "" : path, sharesData ? "" : data, { createParents: true });
+  // A create without a path takes the path and the data of the set, so they are sent only once.
+  transaction.ifExists(path).set(path, data).else().create("", "", { createParents: true });
   try {
     const { header, results } = await transaction.commit(options);
     const result = results[0]?.result;

@@ -2,6 +2,7 @@ import { type Acl, aclEntries } from "./acl.js";
 import { TreeCache } from "./cache.js";
 import type { WaitOptions } from "./claim.js";
 import type { Core, SessionEvent } from "./core.js";
+import { type Sparse, withDefaults } from "./defaults.js";
 import { Discovery } from "./discovery.js";
 import { campaign, type Leadership, type Leaderships, leaderships } from "./election.js";
 import { CompactedError, invalid, NoNodeError, passOnRefusal, timedOut } from "./errors.js";
@@ -211,7 +212,7 @@ export class Session {
    * default ACL, in one atomic request. Unlike set(), it needs the right to read an existing node.
    */
   async put(path: string, data: Data, options: CallOptions = {}): Promise<SetResponse> {
-    return put(this.transaction(), this.#handle.core.sharesData, path, data, options);
+    return put(this.transaction(), path, data, options);
   }
 
   /** Deletes a node, if it has the expected version; with `recursive`, its subtree. */
@@ -337,11 +338,13 @@ export class Session {
     A extends { header?: ResponseHeader | undefined },
   >(
     method: Method<Q, A>,
-    request: Partial<Omit<Q, "header">>,
+    request: Sparse<Omit<Q, "header">>,
     options: ReadOptions = {},
   ): Promise<A> {
     checkOptions(options, CALL);
-    const [answer] = await this.#call(method, request as Q, options, true);
+    const whole = encoded(() => withDefaults<Q>(method.path, request));
+    checkFields(request, whole);
+    const [answer] = await this.#call(method, whole, options, true);
     return answer as A;
   }
 
@@ -449,9 +452,7 @@ export class Session {
     isGeneric = false,
   ): Promise<A[]> {
     // gRPC would report an encoder's error like a broken connection, and the call would be repeated.
-    const fields = { ...request, header: undefined };
-    const sent = encoded(() => method.requestSerialize(fields));
-    checkFields(fields, method.requestDeserialize?.(sent) ?? fields);
+    encoded(() => method.requestSerialize({ ...request, header: undefined }));
     const consistency = options.linearizable ? Consistency.LINEARIZABLE : Consistency.UNSPECIFIED;
     const message = (core: Core) => ({ ...request, header: { ...core.header(), consistency } });
     const waits = WAITING_METHODS.includes(method.path) ? "place" : undefined;

@@ -16,7 +16,6 @@ import { SocketKeeper } from "./sockets.js";
 export interface Method<Q, A> {
   path: string;
   requestSerialize(request: Q): Buffer;
-  requestDeserialize?(bytes: Buffer): unknown;
   responseDeserialize(bytes: Buffer): A;
 }
 

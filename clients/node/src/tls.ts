@@ -24,10 +24,7 @@ export class Security {
       this.credentials = credentials.createInsecure();
       return;
     }
-    // JavaScript programs also pass `tls: true`, which means the defaults.
-    if (typeof tls === "object") {
-      checkOptions(tls, TLS_OPTIONS);
-    }
+    checkOptions(tls, TLS_OPTIONS);
     if (tls.serverName !== undefined) {
       this.channel["grpc.ssl_target_name_override"] = tls.serverName;
       this.channel["grpc.default_authority"] = tls.serverName;

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { after, test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { CredentialSources } from "../src/credentials.js";
-import { readIdentitiesFile } from "../src/files.js";
+import { readIdentitiesFile, readTlsFiles } from "../src/files.js";
 import {
   type Options,
   PermissionDeniedError,
@@ -302,11 +302,18 @@ test("credentials_refused", async () => {
 
 test("a file of identities reads the same however it was saved", async () => {
   const text = "# Zoë's\n\n  digest:zoë:a #b \t\nsasl:bob:c";
-  const utf16 = Buffer.from(`\ufeff${text}`, "utf16le");
-  const forms = [text, `${text}\n`, `\ufeff${text}`, text.replaceAll("\n", "\r\n"), utf16];
-  for (const form of [...forms, Buffer.from(utf16).swap16()]) {
+  for (const form of [text, `${text}\n`, `\ufeff${text}`, text.replaceAll("\n", "\r\n")]) {
     assert.deepEqual(await readIdentitiesFile(newFile(form)), ["digest:zoë:a #b", "sasl:bob:c"]);
   }
-  const latin1 = newFile(Buffer.from(text, "latin1"));
-  await assert.rejects(readIdentitiesFile(latin1), /line 3: a credential must be UTF-8/);
+});
+
+test("a file must be UTF-8", async () => {
+  const marked = Buffer.from("\ufeffdigest:ann:a", "utf16le");
+  const wide = [marked, marked.subarray(2)].flatMap((one) => [one, Buffer.from(one).swap16()]);
+  for (const form of [...wide, Buffer.from("# Zoë's\ndigest:ann:a", "latin1")]) {
+    const path = newFile(form);
+    const refusal = { message: new RegExp(`^${path}: it must be UTF-8`) };
+    await assert.rejects(readIdentitiesFile(path), refusal);
+    await assert.rejects(readTlsFiles({ ca: path }), refusal);
+  }
 });

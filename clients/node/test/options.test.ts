@@ -26,8 +26,6 @@ test("key forms", async () => {
   }
 });
 
-test("tls: true means TLS with the defaults", async () => {
-  const { credentials } = new Settings("127.0.0.1:1", { tls: true as never });
-  const { security } = await credentials.load(new AbortController().signal);
-  assert.ok(security.credentials._isSecure());
+test("tls must be an object", () => {
+  assert.throws(() => new Settings("127.0.0.1:1", { tls: true as never }), /must be an object/);
 });

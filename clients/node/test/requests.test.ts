@@ -1,40 +1,32 @@
-/** A request takes the fields that it is given, whichever release a program was written for. */
+/** A request of Session.call() needs only the fields that matter. */
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { withDefaults } from "../src/defaults.js";
+import type { Method } from "../src/stream.js";
 import * as v1 from "../src/v1.js";
 import { World } from "./world.js";
 
 const world = new World();
 
-test("every message can be encoded without any of its fields", () => {
-  // A program cannot leave out the key or the value of a map's entry.
-  const isMapEntry = (name: string) => /_\w+Entry$/.test(name);
-  const messages = Object.entries(v1).filter(
-    ([name, value]) => "encode" in value && !isMapEntry(name),
-  );
-  assert.ok(messages.length > 0);
-  for (const [name, message] of messages) {
-    const { encode } = message as { encode(fields: object): { finish(): Uint8Array } };
-    assert.equal(encode({}).finish().length, 0, name);
+test("the request of every rpc can be encoded without any of its fields", () => {
+  const rpcs = Object.entries(v1)
+    .filter(([name]) => name.endsWith("ServiceService"))
+    .flatMap(([, service]) => Object.values(service) as Method<unknown, unknown>[]);
+  assert.ok(rpcs.length > 0);
+  for (const rpc of rpcs) {
+    assert.equal(rpc.requestSerialize(withDefaults(rpc.path, {})).length, 0, rpc.path);
   }
 });
 
-test("a call needs only the fields that matter", async () => {
+test("a call needs only the fields that matter, at any depth", async () => {
   const session = await world.connect();
   const { listChanges } = v1.HistoryServiceService;
   const { entries } = await session.call(listChanges, { path: world.root });
   assert.ok(entries.length > 0);
-});
-
-test("the types fit programs from before and after a field was added", async () => {
-  const request: v1.CreateNamespaceRequest = {
-    header: undefined,
-    path: "/of-an-earlier-release",
-    limits: undefined,
-  };
-  const session = await world.connect();
-  await session.call(v1.NamespaceServiceService.createNamespace, request);
-  await session.call(v1.NamespaceServiceService.deleteNamespace, { path: request.path });
-  assert.equal(v1.CreateNamespaceRequest.fromPartial(request).members.length, 0);
+  const { createNamespace, listNamespaces } = v1.NamespaceServiceService;
+  const path = `${world.root}/space`;
+  await session.call(createNamespace, { path, limits: { maxWatches: 7n } });
+  const { namespaces } = await session.call(listNamespaces, { path });
+  assert.equal(namespaces[0]?.limits?.maxWatches, 7n);
 });

@@ -1,4 +1,4 @@
-"""One ensemble for all tests, with all its servers running before each."""
+"""One ensemble for the tests of each process, with all its servers running before each."""
 
 from __future__ import annotations
 
@@ -26,6 +26,11 @@ BOUNDS_APPLY = "TIME_BOUNDS" in os.environ
 _NAMES = itertools.count(1)
 
 os.environ.setdefault("PANDO_BIN", str(DRIVER.parents[2] / "build" / "release" / "bin"))
+
+
+def pytest_xdist_auto_num_workers() -> int:
+    """The tests mostly wait, so several processes run them, unless speeds are enforced."""
+    return 0 if BOUNDS_APPLY else 4
 
 
 @pytest.fixture(scope="session")

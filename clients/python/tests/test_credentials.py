@@ -335,7 +335,8 @@ def test_credentials_refused(ensemble: Ensemble, connect: Connect, tmp_path: pat
         (b"# digest:ann:secret\n", "no credential"),
         (b"digest:ann:secret\r\n\r\nsecret\r\n", "line 3: .* SCHEME:CREDENTIAL"),
         (b'"digest:ann:secret"', "line 1: .* without quotes"),
-        (b"digest:ann:secret\xff", "line 1: .* UTF-8"),
+        (b"digest:ann:secret\xff", "must be UTF-8"),
+        (b"digest:ann:secret\x07", "line 1: .* control characters"),
         (bytes((4 << 20) + 1), "more than"),
     ):
         wrong.write_bytes(contents)
@@ -357,12 +358,21 @@ def test_a_certificate_that_is_not_valid_yet(
         pando.connect(ensemble.other("nobody"), tls=tls, connect_timeout=0.3)
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-be", "utf-32"])
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig"])
 @pytest.mark.parametrize("newline", ["\n", "\r\n", "\r"])
 def test_forms_of_an_identities_file(tmp_path: pathlib.Path, encoding: str, newline: str) -> None:
     lines = ["# The shop.", " digest:ann:a #b\t", "", "\ufeffsasl:bob:grün\u00a0"]
     (tmp_path / "auth").write_bytes(newline.join(lines).encode(encoding))
     assert pando.identities_file(tmp_path / "auth")() == ["digest:ann:a #b", "sasl:bob:grün"]
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "utf-16-le", "utf-16-be", "utf-32", "latin-1"])
+def test_files_must_be_utf_8(tmp_path: pathlib.Path, encoding: str) -> None:
+    file = tmp_path / "credentials"
+    file.write_bytes(("# ä\n" * (encoding == "latin-1") + "digest:ann:secret\n").encode(encoding))
+    for read in (pando.identities_file(file), pando.Tls.from_files(ca=file)):
+        with pytest.raises(ValueError, match=f"{file}: it must be UTF-8"):
+            read()
 
 
 def test_files_have_the_key_forms_of_texts(ensemble: Ensemble, tmp_path: pathlib.Path) -> None:

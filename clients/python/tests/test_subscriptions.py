@@ -9,10 +9,9 @@ from collections.abc import Callable, Coroutine, Sequence
 from typing import Any
 
 import pando
-from pando._subscriptions import Subscription, Subscriptions, _Progress
+from pando._subscriptions import Subscription, Subscriptions, _Progress, matches
 from pando.v1 import common_pb2 as common
 from pando.v1 import tree_pb2 as tree
-from pando.watches import matches
 
 
 def on_a_loop(test: Callable[[], Coroutine[Any, Any, None]]) -> Callable[[], None]:

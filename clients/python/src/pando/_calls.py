@@ -133,11 +133,8 @@ class Calls:
         It is one atomic request. The version in the response's Stat is 0 if the node was created.
         """
         transaction = BaseTransaction(self._client).when_exists(path).set(path, data)
-        # If the servers support it, the create omits its path and data and takes those of the set,
-        # so that the data is sent only once.
-        if self._client.newest.core.shares_data:
-            path, data = "", b""
-        transaction.otherwise().create(path, data, create_parents=True)
+        # A create without a path takes the path and the data of the set, so they are sent once.
+        transaction.otherwise().create("", b"", create_parents=True)
         try:
             response = await self._wait(transaction._commit(timeout))
         except PandoError as error:

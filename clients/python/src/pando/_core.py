@@ -115,7 +115,6 @@ class Core:
         self._end: PandoError | None = None
         self._closing = False
         self.session_id = 0
-        self.shares_data = False
         self.timeout = options.session_timeout
         # The metadata of each call: the connection's identities, and then the session's own part.
         self.metadata: list[tuple[str, str | bytes]] = []
@@ -258,7 +257,6 @@ class Core:
         response = await answered(stub.Open(request, metadata=metadata))
         self.heard(response.header)
         self.session_id = response.session_id
-        self.shares_data = response.accepts_shared_data
         self.timeout = response.timeout_ms / 1000
         # The second pair lets the servers refuse an attempt of Lock that arrives after its release.
         pairs = [("pando-session-token-bin", response.token), ("pando-claim-ids", "ascending")]

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-import codecs
+import contextlib
 import os
 import re
 import stat
@@ -16,8 +16,7 @@ _FILE_BYTES_MAX = 4 << 20
 # The blanks that the command line trims. Text that is copied from a web page has the last four.
 BLANKS = " \t\v\f\u00a0\u200b\u202f\u3000\ufeff"
 _SCHEME = re.compile(r"[A-Za-z0-9_.-]+:")
-# A surrogate or the replacement character stands for a byte that is not UTF-8.
-_NOT_TEXT = re.compile(r"[\x00-\x1f\x7f\ud800-\udfff\ufffd]")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]")
 
 
 @dataclass(frozen=True)
@@ -46,6 +45,14 @@ def read_file[Value](path: Path, parse: Callable[[bytes], Value]) -> Value:
         raise ValueError(f"{os.fspath(path)}: {error}") from None
 
 
+def decode(contents: bytes) -> str:
+    """Returns the text without a byte order mark. Raises ValueError unless it is UTF-8."""
+    with contextlib.suppress(UnicodeDecodeError):
+        if b"\0" not in contents:  # UTF-16 without a mark would pass as UTF-8.
+            return contents.decode("utf-8-sig")
+    raise ValueError("it must be UTF-8 text: save it as UTF-8")
+
+
 def absolute(path: Path) -> str:
     """Makes a path independent of later changes of directory, without following symbolic links."""
     if "-----BEGIN " in os.fsdecode(path):
@@ -65,14 +72,14 @@ def check_identity(identity: str) -> None:
         raise ValueError(
             "a credential has the form SCHEME:CREDENTIAL, without quotes, like digest:user:password"
         )
-    if _NOT_TEXT.search(identity):
-        raise ValueError("a credential must be UTF-8 without control characters")
+    if _CONTROL.search(identity):
+        raise ValueError("a credential must not have control characters")
 
 
 def parse_identities(contents: bytes) -> list[str]:
     """Returns the credentials of a file in the format of `pando --auth-file`."""
     identities = []
-    for number, identity in trimmed_lines(_decode(contents)):
+    for number, identity in trimmed_lines(decode(contents)):
         if identity.startswith("#"):
             continue
         try:
@@ -85,21 +92,3 @@ def parse_identities(contents: bytes) -> list[str]:
             "there is no credential in it; write one per line, like digest:user:password"
         )
     return identities
-
-
-def _decode(contents: bytes) -> str:
-    """Decodes UTF-8, and the UTF-16 and UTF-32 that programs on Windows write."""
-    if contents.startswith((codecs.BOM_UTF32_LE, codecs.BOM_UTF32_BE)):
-        encoding = "utf-32"
-    elif contents.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
-        encoding = "utf-16"
-    elif re.match(rb"([\x01-\x7f]\x00){2}", contents):
-        encoding = "utf-16-le"
-    elif re.match(rb"(\x00[\x01-\x7f]){2}", contents):
-        encoding = "utf-16-be"
-    else:
-        return contents.decode(errors="surrogateescape")
-    try:
-        return contents.decode(encoding)
-    except UnicodeDecodeError:
-        raise ValueError(f"it starts as {encoding}, but is damaged: save it as UTF-8") from None

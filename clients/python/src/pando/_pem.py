@@ -8,15 +8,15 @@ import re
 import ssl
 from collections.abc import Callable
 
-# PEM is ASCII, so all other bytes are dropped. That removes byte order marks, and decodes UTF-16.
-_NOT_PEM = re.compile(rb"[^\t\n\r -~]")
+from pando._files import decode, trimmed_lines
+
 _ENCRYPTED = re.compile(rb"^(-----BEGIN ENCRYPTED |Proc-Type: 4,ENCRYPTED)", re.MULTILINE)
 _MFD_CLOEXEC = 1
 
 
 def _clean(text: bytes, label: str) -> bytes:
-    ascii_only = _NOT_PEM.sub(b"", text)
-    pem = b"".join(line.strip() + b"\n" for line in ascii_only.splitlines() if line.strip())
+    # The ssl module refuses other characters than ASCII, even in the comments between the blocks.
+    pem = "".join(f"{line}\n" for _, line in trimmed_lines(decode(text)) if line.isascii()).encode()
     if not re.search(rb"^-----BEGIN [A-Z0-9 ]*" + label.encode() + rb"-----$", pem, re.MULTILINE):
         raise _NoPemError(f"there is no PEM {label} in it")
     return pem

@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-import codecs
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from pando._files import BLANKS, check_identity, trimmed_lines
+from pando._files import BLANKS, check_identity, decode, trimmed_lines
 
 _BYTES_MAX = 1 << 20
 _ENDPOINT = re.compile(
-    r"(\[[\w.:%-]+\]|[\w.-]+):(?P<port>[0-9]{1,5})(/[^\x00-\x20\x7f\ufffd]*)?", re.ASCII
+    r"(\[[\w.:%-]+\]|[\w.-]+):(?P<port>[0-9]{1,5})(/[^\x00-\x20\x7f]*)?", re.ASCII
 )
 
 
@@ -33,11 +32,7 @@ def parse_profile(contents: bytes) -> Profile:
     """Raises ValueError if the profile is malformed."""
     if len(contents) > _BYTES_MAX:
         raise ValueError("it is larger than 1 MiB")
-    is_wide = contents.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
-    text = contents.decode("utf-16" if is_wide else "utf-8", errors="replace")
-    if "\0" in text:
-        raise ValueError("it is not text; save it as UTF-8")
-    profile, lines = Profile(), trimmed_lines(text)
+    profile, lines = Profile(), trimmed_lines(decode(contents))
     names: set[str] = set()
     for number, line in lines:
         try:

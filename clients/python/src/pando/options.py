@@ -240,14 +240,10 @@ class Options:
             if getattr(self, name) <= 0:
                 raise ValueError(f"{name}: must be more than 0 seconds")
 
-    def channel(self, endpoint: str, name: str | None = None) -> grpc.aio.Channel:
-        """`name` is the HOST:PORT that was resolved to `endpoint`."""
-        tls = self.tls() if callable(self.tls) else self.tls
-        return self._channel(endpoint, name, tls, self.attempt_timeout)
-
     def _channel(
         self, endpoint: str, name: str | None, tls: Tls | None, seconds: float
     ) -> grpc.aio.Channel:
+        """`name` is the HOST:PORT that was resolved to `endpoint`."""
         options: list[tuple[str, int | str]] = [
             # A new channel must not inherit the backoff of an earlier one that failed.
             ("grpc.use_local_subchannel_pool", 1),

@@ -8,7 +8,6 @@ from typing import TYPE_CHECKING
 
 from pando._bridge import Resource
 from pando._subscriptions import Subscription
-from pando._subscriptions import matches as matches
 from pando.errors import PandoError, SessionClosedError
 from pando.feed import ClosableFeed
 from pando.v1 import tree_pb2 as tree
@@ -18,8 +17,6 @@ if TYPE_CHECKING:
 
 # A watch with more unread events than this is lagging: it leaves the stream until half are read.
 EVENTS_MAX = 10_000
-# The servers' limit for one watch.
-TARGETS_MAX = 10_000
 
 
 def watch_node(path: str, *, with_data: bool = True) -> tree.WatchTarget:

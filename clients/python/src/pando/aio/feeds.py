@@ -4,13 +4,11 @@ from __future__ import annotations
 
 import asyncio
 import functools
-from typing import Generic, Self, TypeVar
+from typing import Self
 
 from pando import feed, watches
 from pando._bridge import running_inbox
 from pando.v1 import tree_pb2 as tree
-
-Item = TypeVar("Item")
 
 # The events that tasks are waiting for. Sessions hold only weak references to some feeds, and event
 # loops hold only weak references to their tasks. Without this set, the garbage collector could
@@ -18,7 +16,7 @@ Item = TypeVar("Item")
 _awaited: set[asyncio.Event] = set()
 
 
-class Feed(Generic[Item]):
+class Feed[Item]:
     """Items in order, and then an end or an error. Use `async for`, or get() one at a time."""
 
     def __init__(self, source: feed.Feed[Item]) -> None:
@@ -64,7 +62,7 @@ class Feed(Generic[Item]):
         return len(self._source)
 
 
-class ClosableFeed(Feed[Item]):
+class ClosableFeed[Item](Feed[Item]):
     """A feed that its reader can end."""
 
     def __init__(self, source: feed.ClosableFeed[Item]) -> None:
