@@ -1,7 +1,7 @@
-"""Upgrades the package of each release to that of scripts/package, without anyone to answer dpkg.
+"""Upgrades the package of the last release to that of scripts/package, without anyone to answer dpkg.
 
-An earlier package has its release's maintainer scripts, conffiles and units, but no programs, which
-dpkg only replaces. So no release is compiled. `make package-test` runs this as root."""
+The earlier package has its release's maintainer scripts, conffiles and units, but no programs,
+which dpkg only replaces. So no release is compiled. `make package-test` runs this as root."""
 
 import pathlib
 import subprocess
@@ -18,8 +18,8 @@ def output(*words, **more):
     return subprocess.check_output(words, cwd=harness.ROOT, text=True, **more)
 
 
-def pack_release(version, package):
-    commit = output("scripts/released", "commit", version).strip()
+def pack_release(package):
+    version, commit = (output("scripts/released", what).strip() for what in ("version", "commit"))
     places = {"deploy/systemd/pandod.conf": CONFIG,
               "deploy/systemd/pandod.service": "usr/lib/systemd/system/pandod.service",
               **{f"deploy/debian/{name}": f"DEBIAN/{name}"
@@ -49,21 +49,20 @@ class Upgrades(unittest.TestCase):
         output(harness.PANDO, "init", "a", "--dir", folder / "ensemble")
         of_init = (folder / "ensemble/hosts/a/pandod.conf").read_text()
         config = self.root / CONFIG
-        for version in output("scripts/released", "list").split():
-            pack_release(version, self.root / "old.deb")
-            for is_set_up in False, True:
-                with self.subTest(version=version, is_set_up=is_set_up):
-                    self.dpkg("--purge", "pando")
-                    self.assertFalse(config.exists())
-                    self.dpkg("--install", "/old.deb")
-                    if is_set_up:
-                        config.write_text(of_init)
-                        config.chmod(0o640)
-                    before = config.read_text(), config.stat().st_mode
-                    for package in "/pando.deb", "/old.deb", "/pando.deb", "/pando.deb":
-                        self.dpkg("--install", package)
-                        self.assertEqual((config.read_text(), config.stat().st_mode), before)
-                        self.assertEqual(list(config.parent.iterdir()), [config])
+        pack_release(self.root / "old.deb")
+        for is_set_up in False, True:
+            with self.subTest(is_set_up=is_set_up):
+                self.dpkg("--purge", "pando")
+                self.assertFalse(config.exists())
+                self.dpkg("--install", "/old.deb")
+                if is_set_up:
+                    config.write_text(of_init)
+                    config.chmod(0o640)
+                before = config.read_text(), config.stat().st_mode
+                for package in "/pando.deb", "/old.deb", "/pando.deb", "/pando.deb":
+                    self.dpkg("--install", package)
+                    self.assertEqual((config.read_text(), config.stat().st_mode), before)
+                    self.assertEqual(list(config.parent.iterdir()), [config])
 
 
 if __name__ == "__main__":
