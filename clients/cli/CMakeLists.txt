@@ -30,10 +30,16 @@ function(cli_library NAME OPTIMIZATION)
   endif()
 endfunction()
 
-# This code runs once for each node of a tree, so its speed matters.
-cli_library(pando_cli_core -O2 connection copy files mirror output process snapshot subtree transfer)
+# This code runs once for each node of a tree. Full optimization takes almost twice as long to
+# compile, so only the programs that are shipped get it, which are those with the pinned gRPC.
+set(core_optimization -Og)
+if(PANDO_GRPC_PREFIX)
+  set(core_optimization -O2)
+endif()
+cli_library(pando_cli_core ${core_optimization}
+  connection copy files mirror output process snapshot subtree transfer)
 target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_json::nlohmann_json
-  PRIVATE absl::time)
+  PRIVATE Boost::headers absl::time)
 
 # This code mostly waits for a server or for its user.
 cli_library(pando_cli -O0 backup certs commands console dev doctor ensemble http setup txn)
@@ -53,9 +59,16 @@ add_custom_command(OUTPUT ${embedded}
 set_source_files_properties(${embedded} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_sources(pando_cli PRIVATE ${embedded})
 
-# The linker keeps the first copy of each inline function, such as those of std::string. The
-# optimized code therefore comes first, or it would call the unoptimized copies of pando_cli.
-add_executable(pando main.cc $<TARGET_OBJECTS:pando_load> $<TARGET_OBJECTS:pando_cli_core>)
+# The linker keeps the first copy of each inline function, such as those of std::string. The code of
+# `pando bench` therefore comes first, or it would call the less optimized copies of the other units.
+add_executable(pando main.cc)
+foreach(library load net migration protos cli_core)
+  target_sources(pando PRIVATE $<TARGET_OBJECTS:pando_${library}>)
+endforeach()
+if(CMAKE_BUILD_TYPE MATCHES "^Rel" AND PANDO_UNITY)
+  # No other unit has the flags of pando_cli, and main.cc includes almost nothing.
+  set_target_properties(pando pando_cli PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+endif()
 target_link_libraries(pando PRIVATE pando_rpc ${libraries} pando_cli pando_warnings)
 
 if(PANDO_TESTS)
