@@ -1,7 +1,7 @@
 """Causes the findings of `pando doctor` that take long or need root. `make doctor-test` runs it.
 
 It runs in a network namespace and a mount namespace of its own, so that its addresses and file
-systems reach nothing else. FIRST_RELEASE_BIN names a folder with the pandod of an older release.
+systems reach nothing else.
 """
 
 import json
@@ -96,17 +96,6 @@ class Members(FaultCase):
         harness.wait_until(lambda: leader.metrics()["pando_raft_applied_revision"] > 2000,
                            "the load")
         self.expect({}, ensemble, "members,lag")
-
-    def test_a_member_of_an_older_release(self):
-        ensemble = self.ensemble()
-        ensemble.servers[3].pandod = os.path.join(os.environ["FIRST_RELEASE_BIN"], "pandod")
-        report = self.expect({"versions-differ": []}, ensemble.start(),
-                             "versions,settings,namespaces,sessions")
-        self.assertRegex(report.text("versions-differ"), "on server 3.*on servers 1, 2|"
-                         "on servers 1, 2.*on server 3")
-        self.assertEqual([(gap["checks"], gap["servers"]) for gap in report["unchecked"]],
-                         [(["settings"], [3]), (["sessions"], [3])])
-        self.assertIn("namespaces", self.examine(ensemble.servers[3])["passed"])
 
 
 class Machines(FaultCase):

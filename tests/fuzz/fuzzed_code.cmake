@@ -21,6 +21,7 @@ set(parsers
   ${clients}/cli/connection/credentials.cc
   ${clients}/cli/console/target.cc
   ${clients}/cli/doctor/server_diagnostics.cc
+  ${clients}/cli/files/text_file.cc
   ${clients}/cli/http/reader.cc
   ${clients}/cli/subtree/dump_parser.cc
   ${clients}/cli/subtree/json_fields.cc

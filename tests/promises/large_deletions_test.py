@@ -53,6 +53,34 @@ class LargeDeletions(SubtreeCase):
         self.assert_needs_no_undo("txn", "-", input="".join(
             f"rm -r {self.large}/{index}\n" for index in range(BEYOND_THE_LOG)))
 
+    def test_a_transaction_that_goes_node_by_node(self):
+        # The history keeps four such values that one request overwrites.
+        for line, count in (("rm {}\n", BEYOND_THE_LOG), ("set {} new\n", 5)):
+            with self.subTest(line=line):
+                self.fill()
+                lines = [line.format(f"{self.large}/{index}") for index in range(count)]
+                self.assert_needs_no_undo("txn", "-", input="".join(lines))
+                self.fill()
+                before, revision = self.contents(), self.revision()
+                self.out("txn", "-", input="".join(lines[:4]))
+                self.out("undo", self.large, "--to", revision, "--yes")
+                self.assertTrue(self.contents() == before)
+
+    def contents(self):
+        return {path: node["data"] for path, node in self.nodes(self.large).items()}
+
+    def test_a_live_copy(self):
+        source = self.server().start()
+        source.pando("create", "-p", f"{self.large}/new")
+        live_copy = ("import", "zookeeper", f"127.0.0.1:{source.ports[3]}", self.large, "--once")
+        self.fill()
+        self.out(*live_copy, "--merge")
+        self.assert_needs_no_undo(*live_copy, "--delete")
+        self.fill()
+        for index in range(BEYOND_THE_LOG):
+            source.pando("create", f"{self.large}/{index}", "new")
+        self.assert_needs_no_undo(*live_copy, "--merge")
+
     def test_the_removal_of_a_namespace(self):
         self.fill()
         self.out("namespace", "create", self.large)
@@ -104,6 +132,10 @@ class LargeDeletions(SubtreeCase):
                 done = console.ok(method, f"{target}&no_undo", body)
                 self.assertEqual(done.json["take_back"], "")
                 self.assertEqual(self.client.children(self.top), [])
+        self.fill()
+        sets = "".join(f"set {self.large}/{index} new\n" for index in range(5))
+        self.assertIn("be undone", console.call("POST", "/v1/transactions", sets).json["message"])
+        console.ok("POST", "/v1/transactions?no_undo", sets)
 
 
 if __name__ == "__main__":

@@ -99,30 +99,22 @@ void AnnounceUploads(const BackupJob& job, Connection* connection) {
   WriteAdminRecord(connection, model::kBackupUploadsPath, job.tag).IgnoreError();
 }
 
-// The job must not fail if the servers refuse writes: it would be retried, and each retry would
-// make an older backup expire. The refusal is still noticed, because the servers then report the
-// backup as missing.
-bool RecordBackup(const BackupJob& job, Connection* connection) {
+// Returns false if the backup is a local one while another job uploads.
+absl::StatusOr<bool> RecordBackup(const BackupJob& job, Connection* connection) {
   const std::string uploads(model::kBackupUploadsPath);
   const absl::StatusOr<bool> would_hide_uploads =
       IsRemote(job.to) ? absl::StatusOr<bool>(false) : NodeExists(connection, uploads);
-  if (would_hide_uploads.value_or(false)) {
+  if (!would_hide_uploads.ok()) return would_hide_uploads.status();
+  if (*would_hide_uploads) {
     Note(
         absl::StrCat("the backup is good, but only uploaded ones are recorded; if no job uploads "
                      "any longer, run `pando rm ",
                      uploads, "`"));
     return false;
   }
-  const absl::Status recorded =
-      would_hide_uploads.ok()
-          ? WriteAdminRecord(connection, model::kBackupPath, base::FormatDuration(job.age_max))
-          : would_hide_uploads.status();
-  if (recorded.ok()) return true;
-  Note(
-      absl::StrCat("the backup is good, but the servers could not record it, so they will report "
-                   "it as missing: ",
-                   recorded.message()));
-  return false;
+  PANDO_RETURN_IF_ERROR(
+      WriteAdminRecord(connection, model::kBackupPath, base::FormatDuration(job.age_max)));
+  return true;
 }
 
 }  // namespace
@@ -136,12 +128,23 @@ absl::StatusOr<BackupOutcome> RunBackupJob(const BackupJob& job, Connection* con
   const Destination destination(job.to, signals);
   const BackupName name{absl::FromUnixSeconds(absl::ToUnixSeconds(absl::Now())), *cluster, job.tag};
   PANDO_RETURN_IF_ERROR(SaveVerifiedBackup(connection, destination, name));
+  const absl::StatusOr<bool> is_recorded = RecordBackup(job, connection);
+  // A job that fails is soon run again, and each run would make an older backup expire.
+  if (!is_recorded.ok()) {
+    return BackupOutcome{
+        .name = name,
+        .deleted = {},
+        .recording = absl::FailedPreconditionError(absl::StrCat(
+            "the backup is good, but the servers could not record it, so they will report it as "
+            "missing, and no expired backup was deleted: ",
+            is_recorded.status().message()))};
+  }
   const absl::StatusOr<std::vector<BackupName>> deleted =
       DeleteExpiredBackups(destination, name, job.retention);
   PANDO_RETURN_IF_ERROR(
       base::Annotate(deleted.status(),
                      name.ToString() + " is good, but the expired backups could not be deleted"));
-  return BackupOutcome{name, *deleted, RecordBackup(job, connection)};
+  return BackupOutcome{name, *deleted, *is_recorded};
 }
 
 }  // namespace pando::cli

@@ -36,6 +36,8 @@ struct BackupOutcome {
   // This is false if the servers refused to record the backup, or if the backup is a local one
   // while another job uploads: recording it would hide that the uploads fail.
   bool is_recorded = false;
+  // The error if the servers have not recorded the backup although they were asked to.
+  absl::Status recording = {};
 };
 
 // Runs the job once. `signals` must have been created before any thread. After INT or TERM, the job

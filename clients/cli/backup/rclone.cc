@@ -13,9 +13,9 @@
 #include "absl/cleanup/cleanup.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "base/read_file.h"
 #include "base/status.h"
 #include "cli/files/files.h"
+#include "cli/files/text_file.h"
 #include "cli/process/child.h"
 
 namespace pando::cli {
@@ -73,7 +73,7 @@ void FindRcloneConfig(const std::string& location, const std::string& profile) {
   if (!profile.empty())
     files.insert(files.begin(), std::filesystem::path(profile).replace_filename("rclone.conf"));
   for (const std::string& file : files) {
-    const std::string text = base::ReadTextFile(file, kRcloneConfigBytesMax).value_or("");
+    const std::string text = ReadUserText(file, kRcloneConfigBytesMax).value_or("");
     if (!absl::StrContains(text, "[" + remote + "]")) continue;
     if (!RcloneKnows(remote)) ::setenv("RCLONE_CONFIG", file.c_str(), /*replace=*/1);
     return;

@@ -1,11 +1,11 @@
 #include "cli/certs/certs.h"
 
 #include "absl/strings/str_cat.h"
-#include "base/read_file.h"
 #include "base/status.h"
 #include "cli/certs/authority.h"
 #include "cli/files/files.h"
 #include "cli/files/new_file.h"
+#include "cli/files/text_file.h"
 
 namespace pando::cli {
 namespace {
@@ -33,10 +33,9 @@ absl::StatusOr<Authority> MakeOrReadAuthority(const CertsOptions& options) {
     PANDO_RETURN_IF_ERROR(WritePair(options, "ca", made.Pem()));
     return made;
   }
-  const absl::StatusOr<std::string> certificate = base::ReadTextFile(path, kPemBytesMax);
+  const absl::StatusOr<std::string> certificate = ReadUserText(path, kPemBytesMax);
   if (!certificate.ok()) return certificate.status();
-  const absl::StatusOr<std::string> key =
-      base::ReadTextFile(PathOf(options, "ca.key"), kPemBytesMax);
+  const absl::StatusOr<std::string> key = ReadUserText(PathOf(options, "ca.key"), kPemBytesMax);
   if (!key.ok()) return key.status();
   absl::StatusOr<Authority> read = Authority::Read({*certificate, *key});
   if (!read.ok()) return base::Annotate(read.status(), path);

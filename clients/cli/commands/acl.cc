@@ -6,7 +6,6 @@
 #include "acl/digest.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
-#include "base/read_file.h"
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/subtree_path.h"
@@ -16,6 +15,7 @@
 #include "cli/connection/walk.h"
 #include "cli/copy/recursive_plan.h"
 #include "cli/copy/report.h"
+#include "cli/files/text_file.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/dump.h"
 #include "cli/subtree/namespaces.h"
@@ -198,7 +198,7 @@ absl::Status PrintDigest(const std::string& user, const std::string& algorithm_n
   if (!IsCredentialText(user)) {
     return absl::InvalidArgumentError("a user must be UTF-8 without control characters");
   }
-  const absl::StatusOr<std::string> input = base::ReadTextFile("-", kInputBytesMax);
+  const absl::StatusOr<std::string> input = ReadUserText("-", kInputBytesMax);
   if (!input.ok()) return input.status();
   const absl::StatusOr<std::string> password = ParsePassword(*input);
   if (!password.ok()) return base::Annotate(password.status(), "standard input");

@@ -78,8 +78,12 @@ absl::Status RunBackup(const Globals& globals, const BackupArguments& arguments)
     options.stale = false;
     Connection connection(options);
     const absl::StatusOr<BackupOutcome> outcome = RunBackupJob(job, &connection, &signals);
-    if (outcome.ok()) PrintBackupOutcome(*outcome, globals.FormatOr(Format::kTable));
-    return outcome.status();
+    if (!outcome.ok()) return outcome.status();
+    PrintBackupOutcome(*outcome, globals.FormatOr(Format::kTable));
+    if (!arguments.interval) return outcome->recording;
+    // Servers that refuse writes must go on being backed up.
+    if (!outcome->recording.ok()) Note(std::string{outcome->recording.message()});
+    return absl::OkStatus();
   };
   if (!arguments.interval) return run();
   // Only a failure of the first run ends the command, because it most likely means wrong settings.

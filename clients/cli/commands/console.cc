@@ -16,7 +16,6 @@
 #include "cli/commands/command.h"
 #include "cli/console/user_guard.h"
 #include "cli/process/signals.h"
-#include "pando/client/internal/root.h"
 
 namespace pando::cli {
 namespace {
@@ -70,12 +69,6 @@ absl::Status CheckFlags(const ConsoleFlags& flags, const Globals& globals) {
     return absl::InvalidArgumentError(
         "with a client certificate, whoever reaches the console would get past the servers' check "
         "of certificates; demand one with --https-client-ca, or accept that with --admit-anyone");
-  }
-  const auto endpoints = client::internal::SplitRoot(globals.endpoints);
-  if (!endpoints.ok()) return absl::InvalidArgumentError(endpoints.status().message());
-  if (!endpoints->root.empty() && flags.options.share_identity) {
-    return absl::InvalidArgumentError(
-        "--share-identity cannot be used with a root in --endpoints, which older servers ignore");
   }
   return LoadTlsFiles(globals.tls).status();
 }

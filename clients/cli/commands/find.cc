@@ -37,7 +37,7 @@ absl::Status RunFind(const Globals& globals, const FindArguments& arguments) {
   read.consume = [&](const v1::WalkEntry& entry, const subtree::Node& node) {
     if (!node.kind && conditions.kind && conditions.kind != model::NodeKind::kEphemeral) {
       return absl::FailedPreconditionError(
-          "--kind: this version of the server tells only which nodes are ephemeral; upgrade it");
+          "--kind: the history of that time tells only which nodes were ephemeral");
     }
     if (!(*filter)->Matches(entry, node.kind)) return absl::OkStatus();
     return found.Add(entry.path(), format == Format::kJson ? FoundJson(entry, node) : "");

@@ -86,6 +86,31 @@ std::string WhyStop(const client::Session& session, const client::Held& held) {
                       (session.timeout() * 2 / 3).count(), " ms");
 }
 
+// Returns the loss of the place, or the failure of the question about it. The news of a deletion
+// may still be under way when the program ends, so this asks the leader.
+absl::Status ConfirmPlace(client::Session* session, const client::Held& held) {
+  PANDO_RETURN_IF_ERROR(held.loss());
+  const absl::StatusOr<v1::GetResponse> node =
+      session->Get(held.ownership_path(), {.timeout = session->timeout(), .linearizable = true});
+  // Only a node that exists has an ACL that can refuse the read.
+  if (client::ReasonOf(node.status()) == client::Reason::kPermissionDenied) return absl::OkStatus();
+  return node.status();
+}
+
+// Releases the place of a program that has ended with the wait status `end`.
+absl::Status EndHolding(const Connection& connection, client::Session* session,
+                        const client::Held& held, int end) {
+  const absl::Status confirmed = ConfirmPlace(session, held);
+  // This also releases the lock.
+  const absl::Status released = connection.CloseSession(session);
+  const std::string ended = absl::StrCat("the program has ended with ", EndText(end));
+  if (!released.ok())
+    return base::Annotate(released, ended + ", but its lock may stay until its session expires");
+  if (confirmed.ok()) return StatusFromWaitStatus(end);
+  return base::Annotate(connection.Failure(confirmed),
+                        ended + ", but the lock or leadership may have been lost before that");
+}
+
 absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* keeper) {
   Connection connection = globals.Connect();
   const auto opened = connection.OpenSession(options.session_timeout);
@@ -124,12 +149,7 @@ absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* k
     if (keeper->IsToldToStop() && !std::exchange(told, true)) processes->SendToProgram(SIGTERM);
     if (end && !seems_normal_end) processes->Terminate();
   }
-  // This also releases the lock.
-  const absl::Status released = connection.CloseSession(&session);
-  if (released.ok()) return StatusFromWaitStatus(*end);
-  return base::Annotate(released,
-                        absl::StrCat("the program has ended with ", EndText(*end),
-                                     ", but its lock may stay until its session expires"));
+  return EndHolding(connection, &session, **held, *end);
 }
 
 }  // namespace

@@ -28,7 +28,8 @@ struct HoldOptions {
 // end the wait, or are passed to the program as TERM. If the program was told to end, or was
 // killed, the processes that it leaves get TERM, and the lock is held until they have ended.
 // Any other end of this process counts as TERM, because a Keeper does the work, and outlives it.
-// FAILED_PRECONDITION: the lock was lost, and the program and its descendants were stopped.
+// FAILED_PRECONDITION: the lock was lost, and the program and its descendants were stopped. A
+// program that has ended by itself gives its status only if it still had the lock afterwards.
 // REQUIRES: this process has only one thread.
 absl::Status RunHolding(const Globals& globals, HoldOptions options);
 

@@ -9,6 +9,7 @@
 #include "cli/commands/moment.h"
 #include "cli/subtree/changes.h"
 #include "cli/subtree/history_reach.h"
+#include "cli/subtree/reads.h"
 #include "pando/v1/history.grpc.pb.h"
 
 namespace pando::cli {
@@ -70,6 +71,16 @@ class HistoryPrinter {
   size_t count_ = 0;
 };
 
+// The servers leave out the changes of nodes that the caller may not read, and do not say so.
+absl::Status CheckNodesAreReadable(Connection* connection, const HistoryOptions& options) {
+  if (!options.recursive)
+    return GetIfThere(connection, options.path, /*without_data=*/true).status();
+  subtree::SortedTree tree;
+  PANDO_RETURN_IF_ERROR(subtree::ReadTree(connection, options.path,
+                                          {.may_be_missing = true, .show_progress = false}, &tree));
+  return CheckListIsComplete(tree);
+}
+
 absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options) {
   v1::ListChangesRequest request;
   request.set_path(options.path);
@@ -94,6 +105,7 @@ absl::Status PrintHistory(const Globals& globals, const HistoryOptions& options)
   printer.Flush();
   if (!start.ok()) return start.status();
   FlushOutput();
+  PANDO_RETURN_IF_ERROR(CheckNodesAreReadable(&connection, options));
   if (printer.count() == 0 && format == Format::kTable) {
     Note(absl::StrCat("the change log has no changes of ", options.path,
                       options.since.is_present() ? "" : " in that time", " that you may read",

@@ -41,13 +41,10 @@ absl::Status Hold(const Globals& globals, const QueueOptions& options,
   if (options.session_timeout && *options.session_timeout < kSessionTimeoutMin) {
     return absl::InvalidArgumentError("--session-timeout must be 1s or more");
   }
-  // The session takes only this place, which a server of version 0.1.0 can give, too.
-  const bool per_session = !options.shared && !options.permits;
-  HoldOptions hold{
-      .name = options.name,
-      .mode = mode,
-      .wait = {.data = options.data, .timeout = options.wait, .per_session = per_session},
-      .program = options.program};
+  HoldOptions hold{.name = options.name,
+                   .mode = mode,
+                   .wait = {.data = options.data, .timeout = options.wait},
+                   .program = options.program};
   if (options.session_timeout) hold.session_timeout = *options.session_timeout;
   return RunHolding(globals, std::move(hold));
 }
@@ -89,13 +86,11 @@ absl::Status ShowLock(const Globals& globals, const QueueOptions& options) {
                 {"waiting", waiting},
                 {"waiting_count", response.waiting_count()},
                 {"holders", holders},
-                // A server of version 0.1.0 does not count them.
-                {"holders_count",
-                 std::max(response.holders_count(), static_cast<int64_t>(holders.size()))}}) +
+                {"holders_count", response.holders_count()}}) +
           "\n");
     return CheckShowsAll(response);
   }
-  Table table({{""}, {"SESSION", true}, {"TOKEN", true}, {"SINCE"}, {"DATA"}});
+  Table table({{""}, {"SESSION", true}, {"TOKEN", true}, {"QUEUED AT"}, {"DATA"}});
   const auto add = [&table](std::string_view what, const v1::LockPlace& place) {
     table.Add({std::string(what), absl::StrCat(place.session_id()),
                absl::StrCat(place.fencing_token()), TimeText(place.since_ms()),

@@ -67,18 +67,21 @@ absl::Status ListChildren(Connection* connection, const LsOptions& options, bool
   request.set_with_stat(with_stat);
   request.set_page_size(model::kListPageMax);
   std::optional<Listing> listing;
+  subtree::SortedTree unread;
   PANDO_RETURN_IF_ERROR(connection->ForEachPage(
       &v1::TreeService::Stub::List, request, [&](const v1::ListResponse& response) {
         // The listing begins only here, so that an error has no output.
         if (!listing) listing.emplace(format, options.long_form);
         for (const v1::ListEntry& entry : response.entries()) {
-          listing->Add(entry.name(), model::JoinPath(options.path, entry.name()),
-                       entry.has_stat() ? &entry.stat() : nullptr);
+          const std::string path = model::JoinPath(options.path, entry.name());
+          listing->Add(entry.name(), path, entry.has_stat() ? &entry.stat() : nullptr);
+          if (options.long_form && !entry.has_stat() && unread.unreadable++ == 0)
+            unread.unreadable_example = path;
         }
         return absl::OkStatus();
       }));
   listing->Finish();
-  return absl::OkStatus();
+  return CheckListIsComplete(unread);
 }
 
 absl::Status ListSubtree(const Globals& globals, const LsOptions& options, Format format) {
@@ -96,7 +99,7 @@ absl::Status ListSubtree(const Globals& globals, const LsOptions& options, Forma
     return absl::OkStatus();
   }));
   listing.Finish();
-  const bool lacks_stats = tree.lost > 0 && (options.long_form || format == Format::kJson);
+  const bool lacks_stats = options.long_form || (tree.lost > 0 && format == Format::kJson);
   return options.recursive || lacks_stats ? CheckListIsComplete(tree) : absl::OkStatus();
 }
 

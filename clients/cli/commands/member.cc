@@ -13,7 +13,6 @@
 #include "cli/commands/command.h"
 #include "cli/connection/server_error.h"
 #include "cli/ensemble/quorum.h"
-#include "model/machine_version.h"
 
 namespace pando::cli {
 namespace {
@@ -106,27 +105,11 @@ absl::Status CheckPeer(const Members& members, int64_t id, const std::string& pe
   return absl::OkStatus();
 }
 
-// An old server would ignore `becomes_voter`, and add a learner that never gets a vote.
-absl::Status CheckAllKnowBecomesVoter(const Members& members) {
-  for (const v1::Member& member : members) {
-    const auto version = static_cast<uint32_t>(member.machine_version_max());
-    if (version == 0 || version >= model::kSelfRepairVersion)
-      continue;  // 0: it has never connected
-    return absl::FailedPreconditionError(
-        absl::StrCat("server ", member.id(),
-                     " is too old for --voter: upgrade it and run `pando finalize-upgrade`, or "
-                     "leave out --voter and use "
-                     "`pando member promote`"));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status MemberAdd(const Globals& globals, int64_t id, const std::string& peer, bool voter) {
   Connection connection = globals.Connect();
   const auto before = FetchMembers(&connection);
   if (!before.ok()) return before.status();
   PANDO_RETURN_IF_ERROR(CheckPeer(before->members(), id, peer));
-  if (voter) PANDO_RETURN_IF_ERROR(CheckAllKnowBecomesVoter(before->members()));
   v1::AddMemberRequest request;
   request.set_id(id);
   request.mutable_addresses()->set_peer(peer);

@@ -11,6 +11,9 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/subtree_path.h"
+#include "cli/commands/take_back.h"
+#include "cli/copy/undo_limit.h"
+#include "cli/mirror/copy_forecast.h"
 #include "cli/mirror/mirror.h"
 #include "cli/mirror/mirror_loop.h"
 #include "cli/mirror/pando_source.h"
@@ -59,6 +62,7 @@ struct MoveOptions {
   int64_t repeats_max = std::numeric_limits<int64_t>::max();
   std::optional<milliseconds> recheck;
   std::string report;
+  subtree::OnLoss on_loss = subtree::OnLoss::kIgnore;
 };
 
 ZooKeeperClient::Options ClientOptions(const Globals& globals, const MoveOptions& options) {
@@ -246,9 +250,23 @@ struct Direction {
   std::string_view losses;
   std::function<absl::StatusOr<Inventory>()> read_source;
   std::function<absl::StatusOr<Inventory>()> read_target;
+  // Fails if the target could not bring back what writes of this total size destroy. It is called
+  // only with OnLoss::kRefuse.
+  std::function<absl::Status(uint64_t logged_bytes)> check_undo = nullptr;
   // Copies the tree, with its own connections.
   std::function<absl::Status(Mirror* mirror, ProgressReporter* reporter, MirrorLoop loop)> copy;
 };
+
+// Reads the source in advance if the target has something to lose.
+absl::Status CheckCopyCanBeUndone(const MoveOptions& options, const Direction& direction,
+                                  const MirrorOptions& mirror, const Inventory& target) {
+  if (options.on_loss == subtree::OnLoss::kIgnore || (target.size() <= 1 && IsBlank(target)))
+    return absl::OkStatus();
+  const absl::StatusOr<Inventory> source = direction.read_source();
+  // If the source lacks the topmost node, the copy reports that and writes nothing.
+  if (!source.ok() || source->empty()) return source.status();
+  return direction.check_undo(LoggedBytesOfCopy(*source, target, mirror));
+}
 
 absl::Status Move(const MoveOptions& options, Format format, const Direction& direction) {
   PANDO_RETURN_IF_ERROR(Check(options));
@@ -256,14 +274,16 @@ absl::Status Move(const MoveOptions& options, Format format, const Direction& di
   const absl::StatusOr<Inventory> before = direction.read_target();
   if (!before.ok()) return before.status();
   PANDO_RETURN_IF_ERROR(CheckTarget(options, *before, direction.target_name));
+  const MirrorOptions mirror_options = {
+      .top = options.path,
+      .delete_extras = options.delete_extras,
+      .questions_max = options.outstanding,
+      .replace_ahead = options.delete_extras || (!options.merge && IsBlank(*before)),
+      .raise_max = options.repeats_max};
+  PANDO_RETURN_IF_ERROR(CheckCopyCanBeUndone(options, direction, mirror_options, *before));
   Note(direction.losses);
 
-  Mirror mirror({.top = options.path,
-                 .delete_extras = options.delete_extras,
-                 .questions_max = options.outstanding,
-                 .replace_ahead = options.delete_extras || (!options.merge && IsBlank(*before)),
-                 .raise_max = options.repeats_max},
-                *before);
+  Mirror mirror(mirror_options, *before);
   ProgressReporter reporter(&mirror);
   const absl::Status outcome =
       direction.copy(&mirror, &reporter, MirrorLoopOf(options, &signals, &reporter));
@@ -298,13 +318,16 @@ absl::Status ImportZooKeeper(const Globals& globals, const MoveOptions& options)
     };
     return RunMirrorLoop(mirror, loop);
   };
-  return Move(options, globals.FormatOr(Format::kTable),
-              {.source_name = options.servers.front(),
-               .target_name = "Pando",
-               .losses = kImportLosses,
-               .read_source = [&] { return ZooKeeperInventory(globals, options); },
-               .read_target = [&] { return PandoInventory(&connection, options.path); },
-               .copy = copy});
+  return Move(
+      options, globals.FormatOr(Format::kTable),
+      {.source_name = options.servers.front(),
+       .target_name = "Pando",
+       .losses = kImportLosses,
+       .read_source = [&] { return ZooKeeperInventory(globals, options); },
+       .read_target = [&] { return PandoInventory(&connection, options.path); },
+       .check_undo =
+           [&](uint64_t bytes) { return CheckCanBeUndone(&connection, options.path, bytes); },
+       .copy = copy});
 }
 
 absl::Status ExportZooKeeper(const Globals& globals, const MoveOptions& options) {
@@ -393,6 +416,7 @@ void AddImportZooKeeper(CommandLine* line, CLI::App* parent) {
                    "Read at most N nodes per second from the source (default: no limit)")
       ->transform(AtLeast(1))
       ->type_name("N");
+  AddNoUndo(command, &options->on_loss);
   command->footer(
       "Copies all nodes except ephemeral ones, with their data, ACLs, versions and sequence "
       "numbers,\n"

@@ -6,7 +6,8 @@
 #include "base/status.h"
 #include "cli/commands/command.h"
 #include "cli/commands/take_back.h"
-#include "cli/copy/recursive_plan.h"
+#include "cli/copy/undo_limit.h"
+#include "cli/files/text_file.h"
 #include "model/limits.h"
 
 namespace pando::cli {
@@ -48,7 +49,7 @@ OperationOutcome DescribeResult(const v1::TransactOperation& operation,
 }
 
 absl::StatusOr<TransactionFile> ReadTransaction(const std::string& file) {
-  const absl::StatusOr<std::string> text = base::ReadTextFile(file, model::kCommandBytesHardMax);
+  const absl::StatusOr<std::string> text = ReadUserText(file, model::kCommandBytesHardMax);
   if (!text.ok()) return text.status();
   absl::StatusOr<TransactionFile> parsed = ParseTransaction(*text);
   if (!parsed.ok()) return base::Annotate(parsed.status(), base::FileDisplayName(file));

@@ -158,9 +158,7 @@ absl::Status Connection::RepeatUntilDone(CallKind kind, const Body& body) {
     const Clock::time_point started = Clock::now();
     if (const auto end = policy.BeforeAttempt(deadline() - started)) return *end;
 
-    grpc::Status status = CheckRoot();
-    const bool was_sent = status.ok();
-    if (was_sent) status = Send(kind, body);
+    const grpc::Status status = Send(kind, body);
     if (status.ok()) return absl::OkStatus();
     const bool is_unanswered = status.error_code() == grpc::StatusCode::DEADLINE_EXCEEDED;
     if (is_unanswered && !no_route.empty() && kind == CallKind::kRead && Clock::now() >= deadline())
@@ -179,12 +177,6 @@ absl::Status Connection::RepeatUntilDone(CallKind kind, const Body& body) {
       }
       // The route may have come back between the call and the health check.
       if (!std::exchange(was_unimplemented, true)) continue;
-      if (!was_sent) {
-        const std::string address = endpoints_.current().Text();
-        if (const auto end = policy.OnServerTooOld(server_->endpoint, address)) return *end;
-        AbandonServer();
-        continue;
-      }
     }
     last_error_ = ErrorOf(status);
     if (AcceptsServerOfTypedCluster()) continue;
@@ -193,7 +185,6 @@ absl::Status Connection::RepeatUntilDone(CallKind kind, const Body& body) {
     // before.
     if (alive_.load() > started) ResetTimeoutAndBackoff();
     const FailedAttempt attempt{.error = last_error_,
-                                .was_sent = was_sent,
                                 .is_only_server = endpoints_.CountServers() == 1};
     if (const auto end = policy.OnFailure(attempt)) return *end;
     AbandonServer();
@@ -227,15 +218,6 @@ bool Connection::AcceptsServerOfTypedCluster() {
   options_.cluster = restored;
   options_.is_cluster_typed = false;
   return true;
-}
-
-grpc::Status Connection::CheckRoot() {
-  grpc::Status status;
-  if (options_.checks_root && !server_->knows_roots) {
-    status = dialer_->CheckRoot(server_->channel, AttemptDeadline());
-  }
-  server_->knows_roots = status.ok();
-  return status;
 }
 
 grpc::Status Connection::Send(CallKind kind, const Body& body) {

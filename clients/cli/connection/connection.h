@@ -20,8 +20,6 @@
 // The first response determines the cluster. Later calls are refused by servers of other clusters.
 // Stale reads, too, see everything that earlier calls have seen, on any server.
 //
-// With a root, each server is first asked whether it knows roots: an older one would ignore it.
-//
 // Not thread-safe, except ResetTimeout.
 #ifndef PANDO_CLIENTS_CLI_CONNECTION_CONNECTION_H_
 #define PANDO_CLIENTS_CLI_CONNECTION_CONNECTION_H_
@@ -68,8 +66,7 @@ struct Server {
   std::shared_ptr<grpc::Channel> channel;
   std::unique_ptr<v1::TreeService::Stub> tree;
   std::unique_ptr<v1::ClusterService::Stub> cluster;
-  bool knows_roots = false;  // it has answered GetRoot
-  bool is_stale = false;     // its last health check has said that it does not serve
+  bool is_stale = false;  // its last health check has said that it does not serve
   std::chrono::steady_clock::time_point next_health_check;
   // True if the server has no data, but is configured for the ensemble whose id the user typed.
   bool awaits_typed_cluster = false;
@@ -95,7 +92,6 @@ struct ConnectionOptions {
   // once on stderr if a server that does not serve has answered. Without it, the error of such a
   // server names --stale.
   bool warn_of_stale_reads = false;
-  bool checks_root = true;  // False if the caller itself detects servers that ignore roots.
   // If this is false, a call fails as soon as no endpoint accepts a connection.
   bool waits = true;
   std::shared_ptr<WriteSession> session = nullptr;  // The copies of these options share it.
@@ -275,8 +271,6 @@ class Connection {
   // Returns the C++ client's options that do not depend on the server. REQUIRES: `material_` is
   // set.
   client::Options BaseOptions() const;
-  // Asks `server_` whether it knows roots, unless that is known already or does not matter.
-  grpc::Status CheckRoot();
   // Runs `body` once on `server_`.
   grpc::Status Send(CallKind kind, const Body& body);
   // Gives the call its whole timeout, and makes the pauses start from the shortest again.

@@ -9,6 +9,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "base/utf8.h"
+#include "cli/files/text_file.h"
 
 namespace pando::cli {
 namespace {
@@ -24,7 +25,7 @@ bool IsScheme(std::string_view text) {
 }  // namespace
 
 absl::StatusOr<std::vector<std::string>> ReadCredentials(const std::string& file) {
-  const absl::StatusOr<std::string> text = base::ReadTextFile(file, kBytesMax);
+  const absl::StatusOr<std::string> text = ReadUserText(file, kBytesMax);
   if (!text.ok()) return absl::InvalidArgumentError(text.status().message());
   absl::StatusOr<std::vector<std::string>> credentials = ParseCredentials(*text);
   if (!credentials.ok()) return base::Annotate(credentials.status(), base::FileDisplayName(file));

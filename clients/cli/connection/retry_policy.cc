@@ -38,7 +38,7 @@ std::optional<absl::Status> RetryPolicy::OnFailure(const FailedAttempt& attempt)
     if (MayRetry(attempt)) return std::nullopt;
     return WithRefusedRetry(*best_error_, Describe(error));
   }
-  is_outcome_unknown_ = IsWrite() && attempt.was_sent && Classify(error) == ErrorClass::kLost;
+  is_outcome_unknown_ = IsWrite() && Classify(error) == ErrorClass::kLost;
   const absl::Status status = FinalStatus(error, is_outcome_unknown_);
   if (is_outcome_unknown_ || !error.reason.empty()) best_error_ = status;
   if (MayRetry(attempt)) return std::nullopt;
@@ -58,18 +58,7 @@ bool RetryPolicy::MayRetry(const FailedAttempt& attempt) const {
     case ErrorClass::kLost:
       break;
   }
-  return kind_ != CallKind::kWrite || !attempt.was_sent;
-}
-
-std::optional<absl::Status> RetryPolicy::OnServerTooOld(const std::string& endpoint,
-                                                        const std::string& address) {
-  if (!is_outcome_unknown_) {
-    best_error_ = absl::FailedPreconditionError(absl::StrCat(
-        "the server at ", endpoint, " is too old for a root: upgrade the servers first"));
-  }
-  // If the search comes back to an address, no better server answers.
-  const bool is_new = too_old_addresses_.insert(address).second;
-  return is_new ? std::nullopt : best_error_;
+  return kind_ != CallKind::kWrite;
 }
 
 absl::Status RetryPolicy::OnTimeout() const {

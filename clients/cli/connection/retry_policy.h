@@ -20,7 +20,6 @@
 
 #include <chrono>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "absl/status/status.h"
@@ -37,8 +36,6 @@ enum class CallKind {
 
 struct FailedAttempt {
   ServerError error;
-  // False if the check of the root failed, which comes before the request is sent.
-  bool was_sent = true;
   // True if the endpoints name no other server than the one that was tried.
   bool is_only_server = false;
 };
@@ -57,10 +54,6 @@ class RetryPolicy {
 
   // Decides whether to try the next endpoint after `attempt`.
   std::optional<absl::Status> OnFailure(const FailedAttempt& attempt);
-  // Decides whether to try the next endpoint after a server that does not know roots, to which the
-  // request was therefore not sent. `address` tells apart the servers behind one `endpoint`.
-  std::optional<absl::Status> OnServerTooOld(const std::string& endpoint,
-                                             const std::string& address);
 
   // The next three methods return the status of a call that cannot go on. OnTimeout: no time is
   // left for the retry that OnFailure has just allowed.
@@ -83,7 +76,6 @@ class RetryPolicy {
   std::optional<absl::Status> best_error_;
   // The error of the newest attempt that was given to OnFailure.
   ServerError last_error_;
-  std::set<std::string> too_old_addresses_;
 };
 
 }  // namespace pando::cli

@@ -25,17 +25,11 @@ Event Fails(const FailedAttempt& attempt) {
   return [=](RetryPolicy& policy) { return policy.OnFailure(attempt); };
 }
 Event Fails(const ServerError& error) { return Fails(FailedAttempt{.error = error}); }
-Event FailsBeforeSending(const ServerError& error) {
-  return Fails(FailedAttempt{.error = error, .was_sent = false});
-}
 Event FailsOnOnlyServer(const ServerError& error) {
   return Fails(FailedAttempt{.error = error, .is_only_server = true});
 }
 Event RetriesWithMsLeft(int left) {
   return [=](RetryPolicy& policy) { return policy.BeforeAttempt(milliseconds(left)); };
-}
-Event TooOld(const std::string& address) {
-  return [=](RetryPolicy& policy) { return policy.OnServerTooOld("old:7400", address); };
 }
 std::optional<absl::Status> TimesOut(RetryPolicy& policy) { return policy.OnTimeout(); }
 std::optional<absl::Status> FindsNoServer(RetryPolicy& policy) {
@@ -101,11 +95,6 @@ const Row kRows[] = {
      {Fails(kNoLeader), FindsPeerPort},
      kExitRefused,
      "^peer:7401 is a server's peer port"},
-    {"an old server is skipped until its address comes again",
-     kWrite,
-     {TooOld("a"), TooOld("b"), TooOld("a")},
-     kExitRefused,
-     "old:7400 is too old"},
 
     // These rows say which of several errors the user gets.
     {"a failed search is reported if no server has answered",
@@ -118,11 +107,6 @@ const Row kRows[] = {
      {Fails(kNoLeader), Fails(kBehind), Fails(kBroken), FindsNoServer},
      kExitUnreachable,
      "BEHIND"},
-    {"an old server is preferred to a failed search",
-     kRead,
-     {TooOld("a"), FindsNoServer},
-     kExitRefused,
-     "too old"},
     {"a read whose retry runs into the timeout names the refusal",
      kRead,
      {Fails(kBehind), Fails(kUnanswered), TimesOut},
@@ -178,11 +162,6 @@ const Row kRows[] = {
      {Fails(kMaybeApplied)},
      kExitMaybeApplied,
      "may have been applied.*TIMEOUT"},
-    {"a write that was not sent is retried, and its outcome is known",
-     kWrite,
-     {Fails(kNoLeader), FailsBeforeSending(kUnanswered), TimesOut},
-     kExitUnreachable,
-     "^the response was lost: "},
     {"an earlier refusal does not stand for a write that runs into the timeout",
      kRepeatableWrite,
      {Fails(kNoLeader), Fails(kUnanswered), TimesOut},
@@ -201,11 +180,6 @@ const Row kRows[] = {
     {"the outcome stays unknown if the retries are given up early",
      kRepeatableWrite,
      {Fails(kBroken), Fails(kNoLeader), RetriesWithMsLeft(1)},
-     kExitMaybeApplied,
-     "connection reset"},
-    {"the outcome stays unknown if the retry finds only an old server",
-     kRepeatableWrite,
-     {Fails(kBroken), TooOld("a"), TooOld("a")},
      kExitMaybeApplied,
      "connection reset"},
     {"the outcome stays unknown if the retry is refused",
@@ -241,8 +215,7 @@ void ExpectOutcomeStaysUnknown(const RetryPolicy& policy, int depth) {
   for (const Event& event : std::vector<Event>{
            Fails(kBroken), Fails(kUnanswered), Fails(kMaybeApplied), Fails(kNoLeader),
            Fails(kNoNode), Fails(kWrongCluster), FailsOnOnlyServer(kWrongCluster),
-           FailsBeforeSending(kBroken), RetriesWithMsLeft(1), TooOld("a"), TimesOut, FindsNoServer,
-           FindsPeerPort}) {
+           RetriesWithMsLeft(1), TimesOut, FindsNoServer, FindsPeerPort}) {
     RetryPolicy next = policy;
     if (const std::optional<absl::Status> status = event(next)) {
       ASSERT_EQ(ExitCodeOf(*status), kExitMaybeApplied) << *status;

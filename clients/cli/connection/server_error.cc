@@ -17,8 +17,8 @@ constexpr std::string_view kReasonPrefix = "REASON_";
 std::string Advice(const ServerError& error, const std::string& path) {
   const std::string& reason = error.reason;
   if (reason.empty() && error.code == grpc::StatusCode::UNIMPLEMENTED) {
-    return "this version of the server does not support that; upgrade it, or check that this is "
-           "its client port (7400)";
+    return "the call has reached nothing that knows it: a proxy may lack a route for it, or the "
+           "address is not the client port (7400) of a server";
   }
   // These errors are about the namespace, not about its top node.
   if (IsAboutNamespace(error)) return "";
@@ -113,9 +113,7 @@ ServerError ErrorOf(const absl::Status& status) {
 }
 
 bool IsAboutNamespace(const ServerError& error) {
-  if (error.Metadata("about_namespace") == "true") return true;
-  // Servers of 0.2.0 do not send that key. A copy must not take their refusal for that of an ACL.
-  return error.message.find(" namespace") != std::string::npos;
+  return error.Metadata("about_namespace") == "true";
 }
 
 ErrorClass Classify(const ServerError& error) {

@@ -67,13 +67,6 @@ TEST(ServerError, AnErrorAboutANamespaceGetsNoAdviceAboutNodes) {
   EXPECT_EQ(Describe(error), "/a: any text (NO_NODE)");
 }
 
-TEST(ServerError, ServersWithoutTheKeyAreUnderstoodAboutNamespaces) {
-  ServerError error = Error(grpc::StatusCode::NOT_FOUND, "NO_NODE", {{"path", "/a"}});
-  EXPECT_FALSE(IsAboutNamespace(error));
-  error.message = "there is no such namespace";
-  EXPECT_TRUE(IsAboutNamespace(error));
-}
-
 TEST(ServerError, MissingLeaderIsRetriedThenUnreachable) {
   const ServerError error =
       Error(grpc::StatusCode::UNAVAILABLE, "NO_LEADER", {{"retriable", "true"}});
@@ -128,9 +121,9 @@ TEST(ServerError, DescriptionsSayWhatToDo) {
               AllOf(HasSubstr("then"), HasSubstr("operation 2"), HasSubstr("/a")));
 }
 
-TEST(ServerError, UnknownMethodHintsAtVersionAndPort) {
+TEST(ServerError, UnknownMethodHintsAtProxyAndPort) {
   EXPECT_THAT(Describe(Error(grpc::StatusCode::UNIMPLEMENTED, "")),
-              AllOf(HasSubstr("does not support that"), HasSubstr("client port")));
+              AllOf(HasSubstr("a proxy may lack a route"), HasSubstr("client port")));
 }
 
 }  // namespace

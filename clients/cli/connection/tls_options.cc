@@ -5,7 +5,9 @@
 
 #include "base/check.h"
 #include "base/host_port.h"
+#include "cli/files/utf8_copy.h"
 #include "tls/certificate.h"
+#include "tls/pem.h"
 
 namespace pando::cli {
 
@@ -13,9 +15,19 @@ absl::StatusOr<tls::Material> LoadTlsFiles(const TlsOptions& options) {
   if (options.files.certificate.empty() != options.files.key.empty()) {
     return absl::InvalidArgumentError("--tls-cert and --tls-key must be used together");
   }
-  absl::StatusOr<tls::Material> material = tls::Load(options.files);
-  if (!material.ok()) return absl::InvalidArgumentError(material.status().message());
-  return material;
+  const Utf8Copy certificate(options.files.certificate, tls::kPemFileBytesMax);
+  const Utf8Copy key(options.files.key, tls::kPemFileBytesMax);
+  const Utf8Copy ca(options.files.ca, tls::kPemFileBytesMax);
+  tls::Files files = options.files;
+  files.certificate = certificate.path();
+  files.key = key.path();
+  files.ca = ca.path();
+  absl::StatusOr<tls::Material> material = tls::Load(files);
+  if (material.ok()) return material;
+  absl::Status error = absl::InvalidArgumentError(material.status().message());
+  // The copy with the highest descriptor comes first, because a lower one may be its first digits.
+  for (const Utf8Copy* copy : {&ca, &key, &certificate}) error = copy->WithOriginalName(error);
+  return error;
 }
 
 std::string ExpectedName(const TlsOptions& options, const std::string& endpoint) {

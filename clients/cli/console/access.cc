@@ -35,7 +35,7 @@ absl::Status ReadAccess(Connection* connection, const Exchange& exchange, Json* 
   if (!read.ok()) return read.status();
   const auto caller = FetchCaller(connection);
   if (!caller.ok()) return caller.status();
-  const auto spaces = FetchNamespacesIfAny(connection);
+  const auto spaces = FetchAllNamespaces(connection);
   if (!spaces.ok()) return spaces.status();
   const model::Acl& acl = *read;
   const std::vector<model::Identity>& identities = caller->identities;

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "model/lineage.h"
-#include "pando/v1/namespace.grpc.pb.h"
 
 namespace pando::cli::console {
 namespace {
@@ -14,12 +13,6 @@ namespace {
 constexpr size_t kIdleConnectionsMax = 16;
 // As a credential, it gives up the identities of the connection (docs/security.md).
 constexpr char kProxyMark[] = "proxy";
-
-// Returns true for version 0.1.0, which knows neither roots nor kProxyMark.
-bool IsFirstRelease(Connection* connection) {
-  return !connection->Read(&v1::NamespaceService::Stub::GetRoot).ok() &&
-         connection->refusal().code == grpc::StatusCode::UNIMPLEMENTED;
-}
 
 // `refusal`: of the last call, which need not be what has made the work fail.
 ServerError FailureOfWork(const absl::Status& outcome, ServerError refusal) {
@@ -50,8 +43,6 @@ ConnectionOptions Backend::OptionsFor(const Caller& caller) const {
   options.min_revision = std::max(options.min_revision, caller.min_revision);
   options.stale = caller.needs_no_leader;
   if (personal_ && caller.credentials.empty()) return options;
-  // A server that ignores roots refuses kProxyMark.
-  options.checks_root = false;
   options.credentials = caller.credentials;
   if (!share_identity_) options.credentials.insert(options.credentials.begin(), kProxyMark);
   return options;
@@ -74,27 +65,18 @@ Failure Backend::Use(CallKind kind, const Caller& caller, const Work& work) {
   if (outcome.ok()) outcome = work(connection.get());
   connection->CloseWriteSession();
   if (connection->cluster() != given.cluster) cluster_ = connection->cluster();
-  Failure failure = FailureOf(outcome, connection.get());
+  Failure failure = FailureOf(outcome, *connection);
   GiveBack(std::move(connection));
   if (failure) FollowRestore(*failure);
   return failure;
 }
 
-Failure Backend::FailureOf(const absl::Status& outcome, Connection* connection) const {
+Failure Backend::FailureOf(const absl::Status& outcome, const Connection& connection) {
   if (outcome.ok()) return std::nullopt;
-  ServerError error = connection->last_error();
-  if (!share_identity_ && error.code == grpc::StatusCode::UNAUTHENTICATED &&
-      IsFirstRelease(connection)) {
-    return ServerError{
-        .reason = "UNIMPLEMENTED",
-        .message =
-            "this version of the server would give every caller the console's address and "
-            "certificate as identities; upgrade it, or start the console with --share-identity"};
-  }
+  ServerError error = connection.last_error();
   if (!error.reason.empty()) return error;
   if (error.code == grpc::StatusCode::UNIMPLEMENTED) {
-    return ServerError{.reason = "UNIMPLEMENTED",
-                       .message = "this version of the server does not support that; upgrade it"};
+    return ServerError{.reason = "UNIMPLEMENTED", .message = Describe(error)};
   }
   // gRPC's own refusal of a message or of metadata.
   if (error.code == grpc::StatusCode::RESOURCE_EXHAUSTED) {
@@ -136,7 +118,7 @@ absl::Status Backend::AskMember(ConnectionOptions options, v1::StatusResponse* r
 
 std::unique_ptr<Connection> Backend::Borrow(ConnectionOptions options) {
   const base::MutexLock lock(&mutex_);
-  std::vector<std::unique_ptr<Connection>>& idle = idle_[{options.endpoints, options.checks_root}];
+  std::vector<std::unique_ptr<Connection>>& idle = idle_[options.endpoints];
   if (idle.empty()) return std::make_unique<Connection>(std::move(options));
   std::unique_ptr<Connection> connection = std::move(idle.back());
   idle.pop_back();
@@ -147,7 +129,7 @@ std::unique_ptr<Connection> Backend::Borrow(ConnectionOptions options) {
 void Backend::GiveBack(std::unique_ptr<Connection> connection) {
   const base::MutexLock lock(&mutex_);
   const ConnectionOptions& options = connection->options();
-  std::vector<std::unique_ptr<Connection>>& idle = idle_[{options.endpoints, options.checks_root}];
+  std::vector<std::unique_ptr<Connection>>& idle = idle_[options.endpoints];
   if (idle.size() < kIdleConnectionsMax) idle.push_back(std::move(connection));
 }
 

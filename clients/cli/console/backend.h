@@ -79,7 +79,7 @@ class Backend {
   static constexpr int kRunsMax = 4;
 
   ConnectionOptions OptionsFor(const Caller& caller) const;
-  Failure FailureOf(const absl::Status& outcome, Connection* connection) const;
+  static Failure FailureOf(const absl::Status& outcome, const Connection& connection);
   void FollowRestore(const ServerError& error);
   std::unique_ptr<Connection> Borrow(ConnectionOptions options);
   void GiveBack(std::unique_ptr<Connection> connection);
@@ -90,10 +90,9 @@ class Backend {
   std::atomic<uint64_t> cluster_;
   std::counting_semaphore<kRunsMax> runs_{kRunsMax};
   base::Mutex mutex_;
-  // The keys are their endpoints (all servers, or one member), and their option checks_root: that
-  // check uses the credentials of a connection's first caller.
-  std::map<std::pair<std::vector<std::string>, bool>, std::vector<std::unique_ptr<Connection>>>
-      idle_ PANDO_GUARDED_BY(mutex_);
+  // The keys are their endpoints: all servers, or one member.
+  std::map<std::vector<std::string>, std::vector<std::unique_ptr<Connection>>> idle_
+      PANDO_GUARDED_BY(mutex_);
 };
 
 }  // namespace pando::cli::console

@@ -57,6 +57,8 @@ struct EntityTag {
   int64_t version = 0;
   int64_t create_revision = 0;
   uint64_t cluster = 0;
+  // The hash of the node's Stat, if the response is a view that shows the Stat.
+  std::optional<uint64_t> stat_hash = {};
 };
 
 struct Response {

@@ -5,12 +5,14 @@
 
 #include "absl/strings/escaping.h"
 #include "absl/strings/str_cat.h"
+#include "base/hash.h"
 #include "base/text.h"
 #include "cli/console/exchange.h"
 #include "cli/console/target.h"
 #include "cli/console/write_condition.h"
-#include "cli/copy/recursive_plan.h"
 #include "cli/copy/take_back.h"
+#include "cli/copy/undo_limit.h"
+#include "cli/files/text_file.h"
 #include "cli/output/acl_text.h"
 #include "cli/subtree/reads.h"
 #include "cli/txn/txn.h"
@@ -33,9 +35,10 @@ Response WithETag(const auto& node, Response response) {
   return response;
 }
 
-Response WithAclETag(const auto& node, Response response) {
-  response.tag = {node.stat().acl_version(), node.stat().create_revision(),
-                  node.header().cluster_id()};
+// `version` is that of the data or of the ACL, whichever the view shows beside the Stat.
+Response WithViewETag(const auto& node, int64_t version, Response response) {
+  response.tag = {version, node.stat().create_revision(), node.header().cluster_id(),
+                  base::Hash64(node.stat().SerializeAsString())};
   return response;
 }
 
@@ -58,14 +61,10 @@ Failure DeleteLeaf(const Exchange& exchange, const WriteCondition& condition,
   return failure;
 }
 
-// Fails if the history could not bring back what `request` deletes, unless the caller accepts that.
+// Fails if the history could not bring back what `request` destroys, unless the caller accepts it.
 Failure CheckNothingIsLost(const Exchange& exchange, const v1::TransactRequest& request) {
-  const auto deletes_subtree = [](const auto& one) { return one.delete_().recursive(); };
-  if (exchange.OnLoss() == subtree::OnLoss::kIgnore ||
-      (std::ranges::none_of(request.then_operations(), deletes_subtree) &&
-       std::ranges::none_of(request.else_operations(), deletes_subtree))) {
+  if (exchange.OnLoss() == subtree::OnLoss::kIgnore || !MayExceedHistory(request))
     return std::nullopt;
-  }
   Failure failure = exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) {
     return CheckCanBeUndone(connection, request);
   });
@@ -143,7 +142,7 @@ Response GetData(const Exchange& exchange) {
 Response GetJson(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
-  return WithETag(node, JsonResponse(ToJson(node)));
+  return WithViewETag(node, node.stat().version(), JsonResponse(ToJson(node)));
 }
 
 Response GetChildren(const Exchange& exchange) {
@@ -167,7 +166,7 @@ Response GetAcl(const Exchange& exchange) {
   const Failure failure =
       exchange.shared.backend.Read(exchange.caller, &Tree::GetAcl, request, &acl);
   if (failure) return ErrorResponse(*failure);
-  return WithAclETag(acl, JsonResponse(ToJson(acl)));
+  return WithViewETag(acl, acl.stat().acl_version(), JsonResponse(ToJson(acl)));
 }
 
 Response GetHistory(const Exchange& exchange) {
@@ -183,15 +182,7 @@ Response GetHistory(const Exchange& exchange) {
   if (const absl::Status taken = TakePageToken(exchange, &request); !taken.ok()) {
     return Invalid(taken);
   }
-  v1::ListChangesResponse page;
-  const Failure failure =
-      exchange.shared.backend.Read(exchange.caller, &History::ListChanges, request, &page);
-  if (failure) return ErrorResponse(*failure);
-  if (page.newest_first() != request.newest_first()) {
-    return ErrorResponse("UNIMPLEMENTED",
-                         "this version of the server lists changes only oldest first; upgrade it");
-  }
-  return JsonResponse(ToJson(page));
+  return exchange.Read(&History::ListChanges, request);
 }
 
 // Not a transaction with a compare, which would need the permission to read the node.
@@ -223,7 +214,7 @@ Response PutNode(const Exchange& exchange) {
 }
 
 Response PutAcl(const Exchange& exchange) {
-  const absl::StatusOr<std::string> text = base::DecodeText(exchange.request.body);
+  const absl::StatusOr<std::string> text = DecodeUserText(exchange.request.body);
   if (!text.ok()) return Invalid(text.status());
   v1::GetAclResponse given;  // for its field "acl"
   if (const absl::Status read = FromJson(*text, &given); !read.ok()) return Invalid(read);
@@ -244,7 +235,7 @@ Response PutAcl(const Exchange& exchange) {
   top.set_changed_count(top.changed_count() + change.batched);
   Json json = ToJson(top);
   if (change.operation.set_acl().recursive()) json["take_back"] = take_back;
-  return WithAclETag(top, JsonResponse(json));
+  return WithViewETag(top, top.stat().acl_version(), JsonResponse(json));
 }
 
 Response PostNode(const Exchange& exchange) {
@@ -280,7 +271,7 @@ Response DeleteNode(const Exchange& exchange) {
 
 // The body tells its format. Its Content-Type does not: curl calls everything a form.
 Response PostTransaction(const Exchange& exchange) {
-  const absl::StatusOr<std::string> text = base::DecodeText(exchange.request.body);
+  const absl::StatusOr<std::string> text = DecodeUserText(exchange.request.body);
   if (!text.ok()) return Invalid(text.status());
   v1::TransactRequest request;
   if (base::TrimBlanks(*text).find_first_of("{[") == 0) {

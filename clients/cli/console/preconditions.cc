@@ -51,13 +51,21 @@ absl::Status ParseTags(const Fields& headers, const char* name,
   }
 }
 
+// The hashes of the Stat are compared only if both tags have one.
+bool NamesState(std::string_view tag, const EntityTag& current) {
+  std::string plain = TagText({current.version, current.create_revision, current.cluster});
+  if (tag == plain) return true;
+  plain.back() = '-';
+  return current.stat_hash ? tag == TagText(current) : tag.starts_with(plain);
+}
+
 bool AnyTagMatches(const Preconditions::Tags& tags, std::optional<EntityTag> current, bool weakly,
                    bool by_version = true) {
   return std::any_of(tags.begin(), tags.end(), [&](std::string_view tag) {
     if (tag == "*") return true;
     if (weakly && tag.starts_with("W/")) tag.remove_prefix(2);
     return current &&
-           (tag == TagText(*current) || (by_version && tag == VersionText(current->version)));
+           (NamesState(tag, *current) || (by_version && tag == VersionText(current->version)));
   });
 }
 
@@ -65,7 +73,7 @@ bool AnyTagMatches(const Preconditions::Tags& tags, std::optional<EntityTag> cur
 
 std::string TagText(const EntityTag& tag) {
   return absl::StrCat("\"", tag.version, "-", tag.create_revision, "-", ClusterIdText(tag.cluster),
-                      "\"");
+                      tag.stat_hash ? absl::StrCat("-", absl::Hex(*tag.stat_hash)) : "", "\"");
 }
 
 std::string VersionText(int64_t version) { return absl::StrCat("\"", version, "\""); }

@@ -4,6 +4,9 @@
 // starts again when the node is created anew, which changes the create revision. A restore takes
 // the version back, and changes the cluster id.
 //
+// The views in JSON show the Stat, which also changes with the children. So their tags end with
+// "-STAT_HASH". A write ignores that part, because a new child is no conflict with it.
+//
 // A condition may also name a version alone, such as "3", as `pando set --version` does. No
 // response has a Last-Modified, so the conditions on dates are ignored, as the RFC demands.
 #ifndef PANDO_CLIENTS_CLI_CONSOLE_PRECONDITIONS_H_

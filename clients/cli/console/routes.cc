@@ -162,7 +162,7 @@ Response AnswerRead(const Entry& entry, const Exchange& exchange) {
   Response response = entry.answer(exchange);
   if (response.status >= 300) return response;
   if (!exchange.preconditions.IfMatchHolds(true, response.tag)) return PreconditionFailed();
-  // The views in JSON have a Stat, which can change while their tag stays the same.
+  // The views in JSON have the revision of the read, so they are never a copy that the caller has.
   const std::optional<EntityTag> tag = entry.view.empty() ? response.tag : std::nullopt;
   if (!exchange.preconditions.HasCopy(tag)) return response;
   return {.status = 304, .tag = response.tag};

@@ -3,69 +3,15 @@
 #include <zlib.h>
 
 #include <algorithm>
-#include <clocale>
-#include <cwctype>
 
-#include "absl/strings/ascii.h"
-#include "base/utf8.h"
+#include "base/status.h"
+#include "cli/subtree/fold_case.h"
 
 namespace pando::cli::console {
 namespace {
 
 constexpr std::string_view kJsonPunctuation = "{}[],:";
 constexpr std::string_view kJsonBlanks = " \t\r\n";
-
-// Returns null if the system lacks the locale.
-locale_t UnicodeLocale() {
-  static auto* const locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
-  return locale;
-}
-
-// REQUIRES: `character` is one character of UTF-8 that is not ASCII.
-wint_t CodePointOf(std::string_view character) {
-  wint_t point = static_cast<unsigned char>(character.front()) & (0x7fU >> character.size());
-  for (const char byte : character.substr(1)) {
-    point = point << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
-  }
-  return point;
-}
-
-void AppendUtf8(wint_t point, std::string* text) {
-  constexpr unsigned kLeads[] = {0x00, 0xc0, 0xe0, 0xf0};
-  int following = (point >= 0x80 ? 1 : 0) + (point >= 0x800 ? 1 : 0) + (point >= 0x10000 ? 1 : 0);
-  text->push_back(static_cast<char>(kLeads[following] | point >> (6 * following)));
-  while (following-- > 0)
-    text->push_back(static_cast<char>(0x80 | (point >> (6 * following) & 0x3f)));
-}
-
-// Returns `text` in a form that is the same for all cases of its letters. Bytes that are not UTF-8
-// stay as they are.
-std::string FoldCase(std::string_view text) {
-  constexpr wint_t kSharpS = 0xdf;
-  std::string lower(text);
-  absl::AsciiStrToLower(&lower);
-  if (UnicodeLocale() == nullptr) return lower;
-  std::string folded;
-  const char* copied = lower.data();
-  const char* const end = copied + lower.size();
-  for (const char* next = copied; next < end; ++next) {
-    if ((*next & 0x80) == 0) continue;
-    const size_t size = base::CharacterBytes({next, end});
-    if (size == 0) continue;
-    folded.append(copied, next);
-    // Some letters, such as the Greek sigma, have one upper case and two lower ones.
-    const wint_t upper = towupper_l(CodePointOf({next, size}), UnicodeLocale());
-    const wint_t point = towlower_l(upper, UnicodeLocale());
-    if (point == kSharpS) {
-      folded += "ss";
-    } else {
-      AppendUtf8(point, &folded);
-    }
-    copied = next + size;
-    next = copied - 1;
-  }
-  return folded.append(copied, end);
-}
 
 // Returns `text` without the blanks before and after the punctuation of JSON.
 std::string WithoutIndentation(std::string_view text) {
@@ -105,14 +51,11 @@ std::string Gunzip(std::string_view data, size_t bytes_max) {
 }  // namespace
 
 absl::StatusOr<SearchText> SearchText::Of(std::string_view text) {
-  const bool is_ascii = std::ranges::all_of(text, [](char byte) { return (byte & 0x80) == 0; });
-  if (is_ascii || UnicodeLocale() != nullptr) return SearchText(text);
-  return absl::UnimplementedError(
-      "the console's machine lacks the locale C.UTF-8; install it to search for text that is not "
-      "ASCII");
+  PANDO_RETURN_IF_ERROR(subtree::CheckCanFoldCase(text));
+  return SearchText(text);
 }
 
-SearchText::SearchText(std::string_view text) : folded_(FoldCase(text)) {
+SearchText::SearchText(std::string_view text) : folded_(subtree::FoldCase(text)) {
   if (folded_.find_first_of(kJsonPunctuation) != std::string::npos) {
     compact_ = WithoutIndentation(folded_);
   }
@@ -120,7 +63,7 @@ SearchText::SearchText(std::string_view text) : folded_(FoldCase(text)) {
 
 bool SearchText::IsIn(std::string_view text) const {
   if (folded_.empty()) return true;
-  const std::string folded = FoldCase(text);
+  const std::string folded = subtree::FoldCase(text);
   if (folded.contains(folded_)) return true;
   const size_t first = folded.find_first_not_of(kJsonBlanks);
   const bool is_json = first != std::string::npos && (folded[first] == '{' || folded[first] == '[');

@@ -22,8 +22,7 @@ class SearchText {
     kAbsentFromStart,  // The data has more than kUnpackedBytesMax, and the rest was not searched.
   };
 
-  // An empty `text` is found everywhere. UNIMPLEMENTED: `text` is not ASCII, and the system lacks
-  // the locale C.UTF-8, which knows the cases of other letters.
+  // An empty `text` is found everywhere. It has the error of CheckCanFoldCase.
   static absl::StatusOr<SearchText> Of(std::string_view text);
 
   bool IsIn(std::string_view text) const;

@@ -157,8 +157,8 @@ Failure ChangeRecursively(const Exchange& exchange, RecursiveChange* change,
       exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) -> absl::Status {
         PANDO_RETURN_IF_ERROR(PlanRecursiveChange(connection, *change, options, &plan));
         if (absl::Status refused = CheckConsent(plan); !refused.ok()) {
-          plan.recursive->refusal = {.reason = plan.recursive->exceeds_history ? "TOO_LARGE"
-                                                                               : "CONFLICT"};
+          plan.recursive->refusal = {.reason = plan.recursive->atomic_loss.empty() ? "CONFLICT"
+                                                                                   : "TOO_LARGE"};
           return refused;
         }
         if (exchange.Has("none_created_since")) {

@@ -9,6 +9,17 @@
 #include "model/path.h"
 
 namespace pando::cli {
+namespace {
+
+std::string AdviceOnLoss(const std::string& loss) {
+  return "this cannot be undone: " + loss + "; save a backup, and add --no-undo";
+}
+
+absl::Status NothingWasWritten(const std::string& why) {
+  return absl::FailedPreconditionError("nothing was written, because " + why);
+}
+
+}  // namespace
 
 void JudgeAccess(CopyPlan* plan) {
   if (plan->counts.opened > 0) {
@@ -81,8 +92,7 @@ void AcceptConcerns(CopyPlan* plan) {
 
 std::string WhyPlanStops(const CopyPlan& plan) {
   const CopyOptions& options = plan.options;
-  if (plan.needs_no_undo())
-    return "this cannot be undone: " + plan.loss + "; save a backup, and add --no-undo";
+  if (plan.needs_no_undo()) return AdviceOnLoss(plan.loss);
   if (plan.counts.failed > 0) {
     const std::string nodes = subtree::NodesText(plan.counts.failed);
     if (plan.purpose == CopyPurpose::kMove) return nodes + " cannot be moved";
@@ -100,8 +110,11 @@ std::string WhyPlanStops(const CopyPlan& plan) {
 
 absl::Status CheckConsent(const CopyPlan& plan) {
   const std::string why = WhyPlanStops(plan);
-  return why.empty() ? absl::OkStatus()
-                     : absl::FailedPreconditionError("nothing was written, because " + why);
+  return why.empty() ? absl::OkStatus() : NothingWasWritten(why);
+}
+
+absl::Status CheckNoLoss(const std::string& loss) {
+  return loss.empty() ? absl::OkStatus() : NothingWasWritten(AdviceOnLoss(loss));
 }
 
 }  // namespace pando::cli

@@ -25,6 +25,8 @@ void AcceptConcerns(CopyPlan* plan);
 std::string WhyPlanStops(const CopyPlan& plan);
 // Returns the text of WhyPlanStops as FAILED_PRECONDITION, or OK.
 absl::Status CheckConsent(const CopyPlan& plan);
+// Does the same for writes without a plan. `loss` is why they could not be undone, or "".
+absl::Status CheckNoLoss(const std::string& loss);
 
 }  // namespace pando::cli
 

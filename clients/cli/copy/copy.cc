@@ -101,24 +101,6 @@ absl::Status ForecastUndo(Connection* connection, CopyPlan* plan) {
   return absl::OkStatus();
 }
 
-// Finds out whether the ensemble can check ACL versions in a transaction, which a state machine
-// older than model::kMoveVersion refuses. Only administrators may read the state machine's version,
-// so this sends such a check in a branch that is never taken. Other failures are ignored here,
-// because the writes will report them.
-void FindWhetherAclsAreChecked(Connection* connection, CopyPlan* plan) {
-  if (plan->size.compares == 0) return;
-  v1::TransactRequest request;
-  v1::CheckOperation& check = *request.add_else_operations()->mutable_check();
-  check.set_path(plan->top);
-  check.set_expected_acl_version(0);
-  connection->Rehearse(request).IgnoreError();
-  plan->checks_acl_versions = connection->refusal().reason != "INVALID_ARGUMENT";
-  if (plan->checks_acl_versions) return;
-  plan->warnings.emplace_back(
-      "until the upgrade of the ensemble is finished, a node is deleted or overwritten even if "
-      "another client changes its ACL meanwhile");
-}
-
 absl::Status CreateNamespacesAndPlanAgain(Connection* connection, CopyPlan* plan) {
   const std::vector<model::Namespace> namespaces = plan->namespaces;
   for (const model::Namespace& space : namespaces) {
@@ -238,7 +220,6 @@ absl::Status CompareWithTarget(Connection* connection, CopyPlan* plan) {
     if (!of_source.ok()) return of_source.status();
     PANDO_RETURN_IF_ERROR(PlanSourceRemoval(caller, of_source->permissions, plan));
   }
-  FindWhetherAclsAreChecked(connection, plan);
   return ForecastUndo(connection, plan);
 }
 

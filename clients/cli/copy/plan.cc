@@ -12,7 +12,7 @@ absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, c
                                 uint64_t old_bytes, uint64_t new_bytes) {
   std::string encoded = EncodeWrite(write);
   // Each operation repeats the path, and has a Stat in the response. Do not raise the estimate in
-  // `size.bytes`: scripts rely on a plan staying atomic if it was so in an earlier release.
+  // `size.bytes`: scripts rely on an atomic plan staying atomic.
   constexpr uint64_t kOperationBytes = 156;
   constexpr uint64_t kLoggedOperationBytes = 64;
   const uint64_t path_bytes = source.origin.root.size() + write.path.size();
@@ -36,10 +36,7 @@ absl::Status CopyPlan::AddWrite(subtree::Spool* phase, const std::string& key, c
 PlannedWrite CopyPlan::WriteOf(const std::string& value) const {
   const std::string_view bytes = value;
   const size_t end = bytes.size() - sizeof(uint32_t);
-  PlannedWrite planned{DecodeWrite(bytes.substr(0, end)),
-                       base::Reader(bytes.substr(end)).Fixed32()};
-  planned.write.checks_acl_version = checks_acl_versions;
-  return planned;
+  return {DecodeWrite(bytes.substr(0, end)), base::Reader(bytes.substr(end)).Fixed32()};
 }
 
 bool CopyPlan::is_undoable_at_once() const {

@@ -108,11 +108,12 @@ struct RecursiveChange {
   bool keeps_top = false;  // A deletion concerns only the descendants.
 
   // Planning sets the following.
-  bool is_planned = false;       // The plan has the writes for the descendants.
-  bool exceeds_history = false;  // The deletion is too large for one request.
-  absl::Status obstacle = {};    // why it cannot be done in batches
-  ServerError refusal = {};      // the servers' error that the obstacle stands for, if any
-  uint64_t logged_bytes = 0;     // what it takes of the change log
+  bool is_planned = false;  // The plan has the writes for the descendants.
+  // Why the history might not keep the deletion if it were one request, or "".
+  std::string atomic_loss = {};
+  absl::Status obstacle = {};  // why it cannot be done in batches
+  ServerError refusal = {};    // the servers' error that the obstacle stands for, if any
+  uint64_t logged_bytes = 0;   // what it takes of the change log
 
   // Applying sets the following.
   v1::TransactResult result = {};  // of the request for the topmost node
@@ -181,8 +182,7 @@ struct CopyPlan {
   // These namespaces are created first. That also creates nodes, so the plan is then made again.
   std::vector<model::Namespace> namespaces;
   subtree::SortedTree source;
-  std::string new_ancestor;         // the topmost ancestor of `top` that the plan creates, or ""
-  bool checks_acl_versions = true;  // false: the ensemble refuses such a check
+  std::string new_ancestor;  // the topmost ancestor of `top` that the plan creates, or ""
   // These are the three phases. Each begins when all writes of the previous one are answered.
   subtree::Spool writes;
   subtree::Spool last_acls;        // ACLs that would forbid some of `writes` if set earlier

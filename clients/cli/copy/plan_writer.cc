@@ -93,12 +93,6 @@ std::string FailureText(const ServerError& error) {
                                   : DescribeOperationError(error);
 }
 
-// Returns why `write` was refused if it may succeed without its versions and times; otherwise "".
-std::string ObstacleToStat(const Write& write, const ServerError& error) {
-  if (!write.sets_stat || (!write.sets_data && !write.sets_acl)) return "";
-  return error.reason == "INVALID_ARGUMENT" ? kStatNeedsUpgrade : "";
-}
-
 // PhaseWriter writes the nodes of one phase in order, with one transaction for each batch of them.
 //
 // Only one batch is under way at a time, so a refusal cannot reorder the writes, and a killed
@@ -128,10 +122,6 @@ class PhaseWriter {
   }
 
  private:
-  struct Pending : PlannedWrite {
-    std::string obstacle = {};  // why it is sent without its Stat
-  };
-
   bool moves() const { return plan_.purpose == CopyPurpose::kMove; }
 
   // Returns the number of nodes in the batch, which are the first of `pending_`.
@@ -141,7 +131,7 @@ class PhaseWriter {
     for (size_t bytes = 0; count < batch_nodes_; ++count) {
       while (count == pending_.size() && writes->Next()) {
         if (!of_last_acls || !refused_.contains(writes->path()))
-          Enqueue({plan_.WriteOf(writes->value())});
+          Enqueue(plan_.WriteOf(writes->value()));
       }
       if (count == pending_.size() || (moves() && plan_.counts.failed > 0)) break;
       bytes += pending_[count].weight;
@@ -176,7 +166,7 @@ class PhaseWriter {
     return knows_node && failed == 0 ? OnRefused(refusal) : absl::OkStatus();
   }
 
-  void Enqueue(Pending next) {
+  void Enqueue(PlannedWrite next) {
     const bool lacks_parent = !uncreated_.empty() && subtree::IsBelow(next.write.path, uncreated_);
     const std::string objection = lacks_parent ? "its parent is missing" : ObjectionTo(next.write);
     if (objection.empty()) return pending_.push_back(std::move(next));
@@ -191,9 +181,8 @@ class PhaseWriter {
     }
     refusals_in_a_row_ = 0;
     for (; count > 0; --count, pending_.pop_front()) {
-      const Pending& done = pending_.front();
+      const PlannedWrite& done = pending_.front();
       if (progress_) progress_->Step(done.write.bytes());
-      if (!done.obstacle.empty()) Fail(done.write, done.obstacle);
       PANDO_RETURN_IF_ERROR(on_written_(done.write, response.header().revision()));
     }
     return absl::OkStatus();
@@ -218,7 +207,7 @@ class PhaseWriter {
 
   absl::Status OnRefused(const ServerError& error) {
     if (plan_.recursive) return OnRefusedPart(error, &*plan_.recursive);
-    Pending& first = pending_.front();
+    PlannedWrite& first = pending_.front();
     if (plan_.options.from_folder && error.reason == "NODE_EXISTS" && first.write.data) {
       first.write.is_new = first.write.sets_acl = false;
       return absl::OkStatus();
@@ -232,9 +221,6 @@ class PhaseWriter {
       plan_.resumes_at = std::max(plan_.resumes_at, first.write.path, PathBefore);
       return absl::AlreadyExistsError(first.write.path);
     }
-    first.obstacle = ObstacleToStat(first.write, error);
-    first.write.sets_stat = false;
-    if (!first.obstacle.empty()) return absl::OkStatus();
     const Write write = std::move(first.write);
     pending_.pop_front();
     // A node that is already gone counts as deleted. The exception is a persistent node of a move:
@@ -249,16 +235,13 @@ class PhaseWriter {
     Refuse(write, FailureText(error));
     if (!write.is_new || error.reason == "NODE_EXISTS") return absl::OkStatus();
     uncreated_ = write.path;
-    for (Pending& later : std::exchange(pending_, {})) Enqueue(std::move(later));
+    for (PlannedWrite& later : std::exchange(pending_, {})) Enqueue(std::move(later));
     return absl::OkStatus();
   }
 
   void Refuse(const Write& write, const std::string& reason) {
     if (progress_) progress_->Step(0);
     if (plan_.last_acls.size() > 0) refused_.insert(write.path);
-    Fail(write, reason);
-  }
-  void Fail(const Write& write, const std::string& reason) {
     uint64_t& planned = CountOf(write, &plan_.counts);
     if (planned > 0) --planned;
     plan_.AddFailure(write.path, reason);
@@ -268,7 +251,7 @@ class PhaseWriter {
   CopyPlan& plan_;
   const OnWritten& on_written_;
   std::optional<Progress> progress_;
-  std::deque<Pending> pending_;
+  std::deque<PlannedWrite> pending_;
   size_t batch_nodes_ = 0;  // the most nodes that the next batch may have
   int refusals_in_a_row_ = 0;
   std::string uncreated_;  // This is the last node that could not be created, or "".

@@ -25,8 +25,6 @@ namespace {
 
 // An unreadable node, whose size is unknown, is assumed to have this size when a batch is filled.
 constexpr uint64_t kUnreadableBytes = 256 * model::kKiB;
-// A change takes about this much of the change log besides its path and its data.
-constexpr uint64_t kLoggedChangeBytes = 100;
 // Each plan deletes all that it finds, so further ones are needed only while others create nodes.
 constexpr int kDeletionPlansMax = 10;
 
@@ -92,7 +90,8 @@ class RecursivePlanner {
       unreadable_.push_back(path);
     } else {
       data_bytes_ += static_cast<uint64_t>(node.data_length);
-      logged_bytes_ += static_cast<uint64_t>(node.data_length) + path.size() + kLoggedChangeBytes;
+      logged_bytes_ +=
+          static_cast<uint64_t>(node.data_length) + path.size() + subtree::kLoggedChangeBytes;
       // The change log stores an ACL only once for consecutive nodes that share it.
       if (std::exchange(last_acl_, node.acl) != node.acl) logged_bytes_ += acl::BytesOf(node.acl);
       if (hidden_hashes_.empty() && subtree::HidesHashes(node.acl)) hidden_hashes_ = path;
@@ -260,8 +259,8 @@ absl::Status ForecastDeletion(Connection* connection, const RecursivePlanner& pl
       }
     }
   }
-  change.exceeds_history = plan->loss.empty() && !atomic_loss.empty();
-  if (change.exceeds_history && plan->options.atomic_only)
+  if (plan->loss.empty()) change.atomic_loss = atomic_loss;
+  if (!change.atomic_loss.empty() && plan->options.atomic_only)
     plan->loss = atomic_loss + ", unless it goes in batches (TOO_LARGE)";
   return absl::OkStatus();
 }
@@ -322,8 +321,10 @@ absl::Status WriteTop(Connection* connection, const v1::TransactOperation& opera
 }
 
 void AnnounceBatches(const CopyPlan& plan) {
+  const std::string& loss = plan.recursive->atomic_loss;
   Note(absl::StrCat(
-      plan.top, " is too large for one transaction: ",
+      loss.empty() ? plan.top + " is too large for one transaction: "
+                   : "one transaction might not be undone, because " + loss + ": ",
       plan.recursive->deletes() ? "deleting " : "setting the ACLs of ", plan.writes.size() + 1,
       " nodes in batches, which is not atomic; if this is interrupted, run it again"));
   if (plan.counts.unchanged > 0) {
@@ -383,32 +384,14 @@ RecursiveChange DeletionOfSubtree(const std::string& top, bool keeps_top) {
   return change;
 }
 
-// Fails unless the history can keep the deletion of all these subtrees in one request, or with
-// `keeps_top` that of their descendants in batches. A subtree whose deletion the servers would
-// refuse is skipped, because that deletes nothing.
-absl::Status CheckSubtreesCanComeBack(Connection* connection, const std::vector<std::string>& tops,
-                                      bool keeps_top) {
-  const bool at_once = !keeps_top;
-  uint64_t logged_bytes = 0;
-  for (const std::string& top : tops) {
-    CopyPlan plan;
-    absl::Status planned =
-        PlanRecursiveChange(connection, DeletionOfSubtree(top, keeps_top),
-                            {.show_progress = true, .atomic_only = at_once}, &plan);
-    if (!planned.ok() && connection->refusal().reason.empty()) return planned;
-    if (!planned.ok()) continue;
-    logged_bytes += plan.recursive->logged_bytes;
-    if (plan.loss.empty()) {
-      absl::StatusOr<std::string> loss =
-          subtree::WhyHistoryCannotKeep(connection, top, logged_bytes);
-      if (!loss.ok()) return loss.status();
-      plan.loss = *std::move(loss);
-    }
-    if (plan.loss.empty() && at_once && logged_bytes > subtree::kUndoableDeletionBytesMax)
-      plan.loss = "it deletes more data than the history keeps of one request";
-    PANDO_RETURN_IF_ERROR(CheckConsent(plan));
-  }
-  return absl::OkStatus();
+// Fails unless the history can keep the deletion of the descendants of `top` in batches. A deletion
+// that the servers would refuse passes, because it deletes nothing.
+absl::Status CheckDescendantsCanComeBack(Connection* connection, const std::string& top) {
+  CopyPlan plan;
+  absl::Status planned = PlanRecursiveChange(connection, DeletionOfSubtree(top, /*keeps_top=*/true),
+                                             {.show_progress = true}, &plan);
+  if (planned.ok()) return CheckConsent(plan);
+  return connection->refusal().reason.empty() ? planned : absl::OkStatus();
 }
 
 // Succeeds if the subtree does not exist.
@@ -441,7 +424,7 @@ absl::Status PlanRecursiveChange(Connection* connection, RecursiveChange change,
 
 absl::Status ApplyRecursiveChange(Connection* connection, CopyPlan* plan) {
   const RecursiveChange& change = *plan->recursive;
-  if (!change.keeps_top && (!change.exceeds_history || plan->options.atomic_only)) {
+  if (!change.keeps_top && (change.atomic_loss.empty() || plan->options.atomic_only)) {
     absl::Status sent = WriteTop(connection, change.operation, plan);
     if (connection->refusal().reason != "TOO_LARGE" || plan->options.atomic_only) return sent;
   }
@@ -454,21 +437,10 @@ absl::Status ApplyRecursiveChange(Connection* connection, CopyPlan* plan) {
                             " (at least ", change.batched, " nodes)"));
 }
 
-absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest& request) {
-  for (const auto* branch : {&request.then_operations(), &request.else_operations()}) {
-    std::vector<std::string> tops;
-    for (const v1::TransactOperation& operation : *branch) {
-      if (operation.delete_().recursive()) tops.push_back(operation.delete_().path());
-    }
-    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, tops, /*keeps_top=*/false));
-  }
-  return absl::OkStatus();
-}
-
 absl::Status EmptyNamespace(Connection* connection, const std::string& top,
                             subtree::OnLoss on_loss) {
   if (on_loss != subtree::OnLoss::kIgnore)
-    PANDO_RETURN_IF_ERROR(CheckSubtreesCanComeBack(connection, {top}, /*keeps_top=*/true));
+    PANDO_RETURN_IF_ERROR(CheckDescendantsCanComeBack(connection, top));
   // The quotas are deleted first, because that needs a higher role than deleting the nodes. A
   // caller without that role then fails before any data is lost.
   PANDO_RETURN_IF_ERROR(DeleteIfThere(connection, model::kQuotaPath + top, /*keeps_top=*/false));

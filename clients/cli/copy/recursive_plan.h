@@ -24,9 +24,6 @@ absl::Status PlanRecursiveChange(Connection* connection, RecursiveChange change,
 // This is a part of ApplyPlan.
 absl::Status ApplyRecursiveChange(Connection* connection, CopyPlan* plan);
 
-// Fails if the history could not bring back what the recursive deletions of `request` would delete.
-absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest& request);
-
 // Deletes all nodes below `top`, and those of the quotas there. Not atomic.
 absl::Status EmptyNamespace(Connection* connection, const std::string& top,
                             subtree::OnLoss on_loss);

@@ -55,7 +55,7 @@ void AppendCheck(const Write& write, v1::TransactRequest* transact) {
   v1::CheckOperation& check = *transact->add_then_operations()->mutable_check();
   check.set_path(write.path);
   check.set_expected_version(write.before.version);
-  if (write.checks_acl_version) check.set_expected_acl_version(write.before.acl_version);
+  check.set_expected_acl_version(write.before.acl_version);
 }
 
 void AppendUpdate(const Write& write, bool with_stat, v1::TransactRequest* transact) {

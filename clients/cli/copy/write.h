@@ -45,19 +45,14 @@ struct Write {
   // or the ACL or deletes the node, it then also fails unless both versions are those of `before`.
   int64_t expected_create_revision = 0;
   bool recursive = false;  // A deletion or a new ACL includes the node's descendants.
-  // If this is false, that condition ignores the ACL's version. EncodeWrite does not store this.
-  bool checks_acl_version = true;
 
   uint64_t bytes() const { return data ? data->size() : 0; }
   // Returns the counters after writing the data and the ACL once.
   Counters Unraised() const;
 };
 
-inline constexpr char kStatNeedsUpgrade[] =
-    "Pando cannot raise counters until all its servers are upgraded";
-
-// Appends the operations of `write`. Without `with_stat` they need neither ADMIN permission nor a
-// server that can import a Stat, and raise only the sequence number of a new node.
+// Appends the operations of `write`. Without `with_stat` they need no ADMIN permission, and
+// raise only the sequence number of a new node.
 void AppendOperations(const Write& write, bool with_stat, v1::TransactRequest* transact);
 
 // Returns why Pando would refuse the write, as far as the client can tell, or "". Nodes that cannot

@@ -60,8 +60,6 @@ Unchecked WithoutHttpPort(const MissingServer& server, bool is_down) {
                             server.why.message());
   if (is_down) {
     gap.advice = "Run this again when the server is back.";
-  } else if (absl::IsUnimplemented(server.why)) {
-    gap.advice = "If that is the HTTP port of a pandod, it is an older one: upgrade it.";
   } else {
     gap.advice =
         "Run this where the HTTP port can be reached (--listen-http and --advertise-http of "

@@ -17,7 +17,6 @@
 #include "cli/connection/diagnosis.h"
 #include "cli/doctor/http_get.h"
 #include "cli/doctor/wording.h"
-#include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/output/output.h"
 #include "cli/subtree/reads.h"
@@ -198,8 +197,8 @@ void AddDescriptions(const Connection& connection, Examination* examination) {
   auto answers = AskEachMember(connection, *examination, AskDescription);
   for (const MemberState& member : examination->members) {
     const absl::StatusOr<v1::DescribeServerResponse> answer = answers[member.id].get();
-    if (answer.ok() || absl::IsUnimplemented(answer.status())) {
-      examination->descriptions[member.id] = answer.value_or(v1::DescribeServerResponse());
+    if (answer.ok()) {
+      examination->descriptions[member.id] = *answer;
     } else if (member.silence.empty()) {
       examination->undescribed[member.id] = answer.status();
     }

@@ -74,7 +74,7 @@ struct Examination {
   // By id. None if the caller is no administrator, or the server is in no ensemble yet.
   std::vector<MemberState> members;
   absl::Status machine_versions;  // the error if the members' machine versions are unknown
-  // The members' answers to DescribeServer, by id. A member of an older release has an empty one.
+  // The members' answers to DescribeServer, by id.
   std::map<int64_t, v1::DescribeServerResponse> descriptions;
   std::map<int64_t, absl::Status> undescribed;  // the errors of members that are up, but gave none
   std::vector<ServerState> servers;             // by id

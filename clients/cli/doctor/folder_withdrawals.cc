@@ -9,10 +9,7 @@
 #include "acl/withdrawal.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/doctor/examination.h"
-#include "cli/doctor/http_get.h"
-#include "cli/ensemble/description.h"
-#include "cli/output/output.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "cli/setup/ensemble_folder.h"
 #include "cli/setup/withdrawal_file.h"
 #include "cli/subtree/reads.h"
@@ -20,45 +17,22 @@
 namespace pando::cli::doctor {
 namespace {
 
-// Returns true only if the server is known to run release 0.5.0, which does not read the file. An
-// empty server has no row in the status, so its release is inferred from its HTTP port.
-bool IgnoresWithdrawalFile(const Survey::Answer& server, const TlsOptions& tls) {
-  const std::string& version = RowOf(server.status, server.id()).version();
-  if (!version.empty()) return version.starts_with("0.5.");
-  for (const v1::Member& known : server.status.server().known_servers()) {
-    if (known.id() != server.status.server().id()) continue;
-    const absl::StatusOr<HttpAnswer> answer =
-        HttpGet(known.addresses().http(), "/diagnostics", tls, kMemberTimeMax);
-    if (!answer.ok()) return false;
-    const absl::StatusOr<ServerDiagnostics> says = ParseDiagnostics(answer->status, answer->body);
-    return says.ok() && !says->uninstalled_withdrawals.has_value();
-  }
-  return false;
-}
-
 absl::Status CheckServerHasWithdrawals(const Connection& connection, const Survey::Answer& server,
                                        const model::Withdrawals& withdrawals) {
   const std::string name = absl::StrCat("server ", server.status.server().id());
   Connection to_server(server.address.empty() ? connection.options()
                                               : OptionsForAnyServer(connection, server));
   const absl::StatusOr<v1::DescribeServerResponse> description = AskDescription(&to_server);
-  if (!description.ok() && !absl::IsUnimplemented(description.status())) {
+  if (!description.ok()) {
     return base::Annotate(description.status(), "nothing was changed, because " + name +
                                                     " has not listed its withdrawals");
   }
-  const std::string missing =
-      NameMissingWithdrawals(withdrawals, description.value_or(v1::DescribeServerResponse()));
+  const std::string missing = NameMissingWithdrawals(withdrawals, *description);
   if (missing.empty()) return absl::OkStatus();
-  const std::string problem =
-      absl::StrCat(name, " would accept the credentials of ", missing,
-                   ", which the file `withdrawn` beside the profile lists. ");
-  if (description.ok() && !IgnoresWithdrawalFile(server, to_server.options().tls)) {
-    return absl::FailedPreconditionError(absl::StrCat("nothing was changed, because ", problem,
-                                                      kHowToInstallWithdrawals,
-                                                      " Then run this command again"));
-  }
-  Note(problem + "Its release reads no such file, so upgrade it and install the hosts' folders");
-  return absl::OkStatus();
+  return absl::FailedPreconditionError(
+      absl::StrCat("nothing was changed, because ", name, " would accept the credentials of ",
+                   missing, ", which the file `withdrawn` beside the profile lists. ",
+                   kHowToInstallWithdrawals, " Then run this command again"));
 }
 
 }  // namespace

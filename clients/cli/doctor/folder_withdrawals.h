@@ -27,7 +27,7 @@ std::string NameMissingWithdrawals(const model::Withdrawals& withdrawals,
 
 // A command calls this before it founds an ensemble or replaces its data. It returns
 // FAILED_PRECONDITION if a server that answers lacks a withdrawal of the file beside `profile`,
-// unless `of_backup` has that one. For a release that reads no such file, it only prints a warning.
+// unless `of_backup` has that one.
 absl::Status CheckServersHaveWithdrawals(const Connection& connection, const std::string& profile,
                                          const model::Withdrawals& of_backup = {});
 

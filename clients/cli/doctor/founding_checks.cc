@@ -22,7 +22,7 @@ namespace {
 
 using StatesById = std::map<int64_t, v1::ServerState>;
 
-// Returns the servers that run, but belong to no ensemble. An old release reports an empty state.
+// Returns the servers that run, but belong to no ensemble.
 StatesById ServersWithoutEnsemble(const Examination& examination) {
   StatesById servers;
   for (const Survey::Answer& answer : examination.survey.answers) {
@@ -200,8 +200,7 @@ Findings FindStrayServers(const Examination& examination) {
 Findings CheckClusterId(const Examination& examination) {
   std::set<int64_t> servers;
   for (const Survey::Answer* answer : examination.survey.OfEnsemble()) {
-    // An old release reports no state, and would refuse the flag.
-    if (answer->status.has_server() && answer->status.server().configured_cluster_id() == 0) {
+    if (answer->status.server().configured_cluster_id() == 0) {
       servers.insert(answer->id());
     }
   }

@@ -26,7 +26,7 @@ struct MostWatches {
 std::map<std::string, MostWatches> FindMostWatches(const Connection& connection,
                                                    const Examination& examination, Report* report) {
   std::map<std::string, MostWatches> most;
-  for (auto& [id, answer] : AskEachMember(connection, examination, FetchNamespacesIfAny)) {
+  for (auto& [id, answer] : AskEachMember(connection, examination, FetchAllNamespaces)) {
     const absl::StatusOr<NamespaceList> spaces = answer.get();
     if (!spaces.ok()) {
       report->unchecked.push_back(
@@ -83,7 +83,7 @@ void CheckNamespaces(Connection* connection, const Examination& examination, Rep
     gap.affects_status = examination.members.empty();
     return;
   }
-  const absl::StatusOr<NamespaceList> spaces = FetchNamespacesIfAny(connection);
+  const absl::StatusOr<NamespaceList> spaces = FetchAllNamespaces(connection);
   if (!spaces.ok()) {
     report->unchecked.push_back(
         {{kNamespacesCheck}, {}, absl::StrCat(spaces.status().message()), kRunAgainLater});

@@ -16,7 +16,6 @@
 #include "cli/doctor/examination.h"
 #include "cli/doctor/folder_withdrawals.h"
 #include "cli/doctor/tree_access.h"
-#include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/output/output.h"
 #include "cli/setup/server_config.h"
@@ -37,7 +36,7 @@ struct RulesOfBackup {
   model::Withdrawals withdrawals;
   uint64_t machine_version = 0;
   setup::Settings settings;  // empty: the backup has no record of them
-  // The command line of 0.5.0 records no settings, so its backups have those of an earlier backup.
+  // A backup that could not record the settings has those of an earlier backup.
   int64_t settings_time_ms = 0;
 };
 

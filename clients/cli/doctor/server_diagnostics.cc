@@ -66,7 +66,6 @@ void ReadRepairState(const nlohmann::json& all, FieldReader* read, ServerDiagnos
   if (has("last_seconds_ago"))
     server->last_damage_seconds_ago = read->Number(damage, "last_seconds_ago");
   if (has("last_part")) server->last_damaged_part = read->Text(damage, "last_part");
-  if (!has("kept")) return;
   for (const nlohmann::json& kept : read->Array(damage, "kept")) {
     server->kept_data[read->Text(kept, "dir")] = read->Text(kept, "reason");
   }
@@ -88,37 +87,26 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   server.slow_above_ms = read.Number(syncs, "slow_above_ms");
   server.longest_sync_ms = read.Number(syncs, "longest_ms");
   server.sync_idle_ms = read.Number(syncs, "idle_ms");
-  // Older servers send none of these.
-  if (all.contains("lost_write_refusals"))
-    server.lost_write_refusals = read.Number(all, "lost_write_refusals");
-  if (all.contains("value_bytes_max")) server.value_bytes_max = read.Number(all, "value_bytes_max");
-  if (all.contains("limit_hits")) {
-    for (const nlohmann::json& hit : read.Array(all, "limit_hits")) {
-      server.limit_hits[read.Text(hit, "limit")] = {read.Number(hit, "count"),
-                                                    read.Number(hit, "last_ms_ago")};
-    }
+  server.lost_write_refusals = read.Number(all, "lost_write_refusals");
+  server.value_bytes_max = read.Number(all, "value_bytes_max");
+  for (const nlohmann::json& hit : read.Array(all, "limit_hits")) {
+    server.limit_hits[read.Text(hit, "limit")] = {read.Number(hit, "count"),
+                                                  read.Number(hit, "last_ms_ago")};
   }
-  if (all.contains("disk_wait_ms")) server.disk_wait_ms = read.Number(all, "disk_wait_ms");
-  if (all.contains("machine")) server.machine = read.Text(all, "machine");
-  if (all.contains("zone")) server.zone = read.Text(all, "zone");
+  server.disk_wait_ms = read.Number(all, "disk_wait_ms");
+  server.machine = read.Text(all, "machine");
+  server.zone = read.Text(all, "zone");
   if (all.contains("zoo_cfg_voters")) server.zoo_cfg_voters = read.Numbers(all, "zoo_cfg_voters");
-  if (all.contains("replaces_zookeeper"))
-    server.replaces_zookeeper = read.Flag(all, "replaces_zookeeper");
-  if (all.contains("refused_renewals")) {
-    for (const nlohmann::json& one : read.Array(all, "refused_renewals")) {
-      if (one.is_string()) server.refused_renewals.push_back(one.get<std::string>());
-    }
+  server.replaces_zookeeper = read.Flag(all, "replaces_zookeeper");
+  for (const nlohmann::json& one : read.Array(all, "refused_renewals")) {
+    if (one.is_string()) server.refused_renewals.push_back(one.get<std::string>());
   }
-  if (all.contains("uninstalled_withdrawals"))
-    server.uninstalled_withdrawals = read.Number(all, "uninstalled_withdrawals");
-  if (all.contains("machine_version")) {
-    const nlohmann::json& version = read.Object(all, "machine_version");
-    server.machine_version = read.Number(version, "current");
-    server.machine_version_max = read.Number(version, "max");
-  }
-  if (disk.contains("warning_bytes"))
-    server.disk_warning_bytes = read.Number(disk, "warning_bytes");
-  if (all.contains("damage")) ReadRepairState(all, &read, &server);
+  server.uninstalled_withdrawals = read.Number(all, "uninstalled_withdrawals");
+  const nlohmann::json& version = read.Object(all, "machine_version");
+  server.machine_version = read.Number(version, "current");
+  server.machine_version_max = read.Number(version, "max");
+  server.disk_warning_bytes = read.Number(disk, "warning_bytes");
+  ReadRepairState(all, &read, &server);
   if (all.contains("backup")) {
     const nlohmann::json& backup = read.Object(all, "backup");
     server.backup = ServerDiagnostics::Backup{read.Number(backup, "last_ms"),
@@ -136,9 +124,7 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
   for (const nlohmann::json& one : read.Array(all, "certificates")) {
     server.certificates.push_back({read.Text(one, "flag"), read.Number(one, "until_ms"),
                                    one.contains("chain_ca") ? read.Text(one, "chain_ca") : ""});
-    if (one.contains("renewal_ms")) {
-      server.certificates.back().renewal_ms = read.Number(one, "renewal_ms");
-    }
+    server.certificates.back().renewal_ms = read.Number(one, "renewal_ms");
   }
   server.everyone_administers = read.Flag(all, "everyone_administers");
   for (const nlohmann::json& one : read.Array(all, "ports")) {
@@ -156,7 +142,7 @@ absl::StatusOr<ServerDiagnostics> FromJson(const nlohmann::json& all) {
 }  // namespace
 
 absl::StatusOr<ServerDiagnostics> ParseDiagnostics(int status, std::string_view body) {
-  if (status == 404) return absl::UnimplementedError("it has no /diagnostics");
+  if (status == 404) return absl::NotFoundError("it has no /diagnostics");
   if (status != 200) {
     return absl::UnavailableError(absl::StrCat("it answers with status '", status, "'"));
   }

@@ -23,7 +23,7 @@ struct ServerDiagnostics {
     std::string flag;  // the flag that names its file, without the dashes
     int64_t until_ms = 0;
     std::string chain_ca = {};       // the subject of a CA in that file, if it expires first
-    int64_t renewal_ms = INT64_MAX;  // when its renewal becomes due; older servers do not say
+    int64_t renewal_ms = INT64_MAX;  // when its renewal becomes due
   };
   struct Port {
     std::string name;  // as in --listen-NAME
@@ -45,15 +45,13 @@ struct ServerDiagnostics {
   int64_t time_ms = 0;
   std::string not_serving;  // the reason; empty: it serves
   bool overloaded = false;
-  // The version of the state machine that it runs, and the newest that its binary supports. Both
-  // are 0 for servers before 0.4.0.
+  // The version of the state machine that it runs, and the newest that its binary supports.
   int64_t machine_version = 0;
   int64_t machine_version_max = 0;
 
   int64_t disk_free_bytes = 0;  // above --disk-reserve
-  // With less free space, the disk is nearly full. The default is for servers before 0.4.0, which
-  // do not report it, and whose files do not shrink to fit a volume.
-  int64_t disk_warning_bytes = int64_t{1} << 30;
+  // With less free space, the disk is nearly full.
+  int64_t disk_warning_bytes = 0;
   // These cover the five minutes before the last sync of the log, which was `sync_idle_ms` ago.
   int64_t syncs = 0;
   int64_t slow_syncs = 0;
@@ -73,7 +71,7 @@ struct ServerDiagnostics {
   // ZooKeeper.
   int64_t lost_write_refusals = 0;
 
-  // Servers before 0.5.0 report neither of these. The key is a name of model/limit_kind.h.
+  // The key is a name of model/limit_kind.h.
   std::map<std::string, LimitHit> limit_hits;
   int64_t value_bytes_max = 0;
 
@@ -89,9 +87,8 @@ struct ServerDiagnostics {
   std::vector<Certificate> certificates;
   // The flags, such as "tls-cert", of the ports whose files have changed but cannot be used.
   std::vector<std::string> refused_renewals;
-  // The number of withdrawals that the server knows, but that the file beside its CAs lacks. Older
-  // servers do not report it.
-  std::optional<int64_t> uninstalled_withdrawals;
+  // The number of withdrawals that the server knows, but that the file beside its CAs lacks.
+  int64_t uninstalled_withdrawals = 0;
   // These are its --machine and its --zone. Each is empty if the server does not say.
   std::string machine;
   std::string zone;
@@ -103,7 +100,7 @@ struct ServerDiagnostics {
   std::map<std::string, std::string> settings;  // by flag
 };
 
-// Takes the parts of an HTTP response. UNIMPLEMENTED: there is no such route.
+// Takes the parts of an HTTP response.
 // Ignores unknown fields, which newer servers may send.
 absl::StatusOr<ServerDiagnostics> ParseDiagnostics(int status, std::string_view body);
 

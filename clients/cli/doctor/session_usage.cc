@@ -43,10 +43,8 @@ struct MemberLoad {
 absl::StatusOr<MemberLoad> SampleMember(Connection* connection) {
   v1::GetActivityResponse activity;
   const auto ask = [&] {
-    const absl::Status asked = connection->Call(CallKind::kRead, &Inspection::GetActivity,
-                                                v1::GetActivityRequest(), &activity);
-    const bool is_old = connection->refusal().code == grpc::StatusCode::UNIMPLEMENTED;
-    return is_old ? absl::UnimplementedError("its version does not count requests") : asked;
+    return connection->Call(CallKind::kRead, &Inspection::GetActivity, v1::GetActivityRequest(),
+                            &activity);
   };
   PANDO_RETURN_IF_ERROR(ask());
   const Connection::Clock::time_point started = Connection::Clock::now();
@@ -75,9 +73,8 @@ std::vector<SessionLoad> SampleMembers(const Connection& connection, const Exami
   for (auto& [id, answer] : AskEachMember(connection, examination, SampleMember)) {
     const absl::StatusOr<MemberLoad> loads = answer.get();
     if (!loads.ok()) {
-      const char* advice = absl::IsUnimplemented(loads.status()) ? "Upgrade it." : kRunAgainLater;
       report->unchecked.push_back(
-          {{kSessionsCheck}, {id}, absl::StrCat(loads.status().message()), advice, false});
+          {{kSessionsCheck}, {id}, absl::StrCat(loads.status().message()), kRunAgainLater, false});
       continue;
     }
     activities->push_back(loads->activity);

@@ -88,7 +88,7 @@ Findings CheckClocks(const Examination& examination) {
 }
 
 Findings CheckSettings(const Examination& examination) {
-  // A flag that an older server lacks is compared among the others.
+  // During an upgrade, a flag that only some servers have is compared among those.
   std::map<std::string, ServersByValue> flags;
   for (const ServerState& server : examination.servers) {
     for (const auto& [flag, value] : server.says.settings) {

@@ -127,12 +127,9 @@ Findings FindMissingWithdrawals(const Examination& examination) {
            advice});
     }
   };
-  report(of_servers,
-         "Upgrade the server if it is older than 0.5.0. Otherwise it learns of them once it "
-         "reaches a leader; stop it until then.");
-  report(only_in_folder,
-         absl::StrCat("Only the file `withdrawn` beside the profile lists them. ",
-                      kHowToInstallWithdrawals, " Servers before 0.6.0 need an upgrade first."));
+  report(of_servers, "The server learns of them once it reaches a leader; stop it until then.");
+  report(only_in_folder, absl::StrCat("Only the file `withdrawn` beside the profile lists them. ",
+                                      kHowToInstallWithdrawals));
   if (!examination.folder_withdrawals.ok() && !examination.descriptions.empty()) {
     findings.push_back({Severity::kWarning,
                         "withdrawal-file-unreadable",
@@ -148,7 +145,7 @@ Findings FindUninstalledWithdrawals(const Examination& examination) {
   Findings findings;
   if (!IsSetUpByInit(examination)) return findings;
   for (const ServerState& server : examination.servers) {
-    if (server.says.uninstalled_withdrawals.value_or(0) == 0) continue;
+    if (server.says.uninstalled_withdrawals == 0) continue;
     findings.push_back(
         {Severity::kWarning,
          "withdrawal-not-installed",

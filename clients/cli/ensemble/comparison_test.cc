@@ -148,10 +148,5 @@ TEST_F(Comparison, AStoppedMemberBesideALeaderIsToldToStartEmpty) {
   EXPECT_THAT(Refusal({3}), testing::HasSubstr("start server 3 on an empty data directory"));
 }
 
-TEST_F(Comparison, TheLogOfAnOldReleaseCannotBeCompared) {
-  Add(1, {1, 2, 3}).status.clear_server();
-  EXPECT_THAT(Refusal({2, 3}), testing::HasSubstr("server 1 is too old"));
-}
-
 }  // namespace
 }  // namespace pando::cli

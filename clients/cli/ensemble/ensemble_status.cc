@@ -91,6 +91,10 @@ absl::StatusOr<v1::ListMembersResponse> FetchKnownMembers(Connection* connection
   return connection->ReadLocal(&v1::ClusterService::Stub::ListMembers);
 }
 
+absl::StatusOr<v1::DescribeServerResponse> AskDescription(Connection* connection) {
+  return connection->ReadLocal(&v1::ClusterService::Stub::DescribeServer);
+}
+
 absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection, const AskMemberAt& ask) {
   v1::StatusResponse first;
   PANDO_RETURN_IF_ERROR(AskStatus(connection, &first));

@@ -43,6 +43,8 @@ absl::StatusOr<EnsembleStatus> FetchEnsembleStatus(Connection* connection,
 absl::StatusOr<v1::ListMembersResponse> FetchMembers(Connection* connection);
 // Returns the members that the server of `connection` knows of. This needs no leader.
 absl::StatusOr<v1::ListMembersResponse> FetchKnownMembers(Connection* connection);
+// Returns the server's settings, and whom it trusts.
+absl::StatusOr<v1::DescribeServerResponse> AskDescription(Connection* connection);
 
 // Combines the responses. `first`: the response of the first server.
 EnsembleStatus CombineStatus(const v1::StatusResponse& first,

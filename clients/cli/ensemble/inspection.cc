@@ -112,10 +112,8 @@ absl::StatusOr<std::map<int64_t, v1::SessionDetails>> FetchSessionDetails(Connec
   v1::ListSessionsRequest request;
   v1::ListSessionsResponse response;
   do {
-    const absl::Status listed =
-        connection->Call(CallKind::kRead, &InspectionStub::ListSessions, request, &response);
-    if (!listed.ok() && connection->refusal().code == grpc::StatusCode::UNIMPLEMENTED) break;
-    PANDO_RETURN_IF_ERROR(listed);
+    PANDO_RETURN_IF_ERROR(
+        connection->Call(CallKind::kRead, &InspectionStub::ListSessions, request, &response));
     for (v1::SessionDetails& session : *response.mutable_sessions()) {
       request.set_after_session_id(session.session_id());
       sessions[request.after_session_id()] = std::move(session);

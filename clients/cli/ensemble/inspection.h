@@ -36,7 +36,7 @@ void PutClient(Json* object, const v1::SessionDetails& session);
 // "billing-7 (digest:ann from 10.0.0.7 on server 2)", as far as these are known.
 std::string ClientText(const v1::SessionDetails& session);
 
-// Returns all sessions by id; none if the server is too old to know their clients.
+// Returns all sessions by id.
 absl::StatusOr<std::map<int64_t, v1::SessionDetails>> FetchSessionDetails(Connection* connection);
 absl::StatusOr<v1::GetSessionResponse> FetchSession(Connection* connection, int64_t id);
 

@@ -12,7 +12,7 @@
 namespace pando::cli {
 namespace {
 
-// Returns why the ensemble cannot rely on the member, or nothing. Old servers send no verdict.
+// Returns why the ensemble cannot rely on the member, or nothing. Only a leader has a verdict.
 std::string WhyNotWorking(const EnsembleStatus& status, const v1::MemberStatus& member) {
   if (!status.answered.contains(member.id())) return "does not respond";
   const v1::MemberHealth health = member.health();

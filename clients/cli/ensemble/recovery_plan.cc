@@ -15,13 +15,6 @@
 namespace pando::cli {
 namespace {
 
-absl::Status CheckSurvivor(const Survey::Answer& answer) {
-  if (answer.status.has_server()) return absl::OkStatus();
-  return absl::FailedPreconditionError(
-      absl::StrCat("server ", answer.id(),
-                   " is too old to say how far its log reaches: start it with a newer pandod"));
-}
-
 absl::Status CheckDeclaredLost(const Census& census, int64_t id) {
   if (census.lost.contains(id)) return absl::OkStatus();
   const v1::MemberStatus& member = RowOf(census.newest->status, id);
@@ -148,7 +141,6 @@ absl::StatusOr<RecoveryPlan> PlanRecovery(const Survey& whole_survey,
   if (census.newest == nullptr) return NoSurvivorError(survey);
   for (const Survey::Answer* one : survey.OfEnsemble()) {
     if (one->status.leader_id() != 0) return PlanBesideLeader(survey, *one, std::move(plan));
-    PANDO_RETURN_IF_ERROR(CheckSurvivor(*one));
     plan.stopped_for = std::max(plan.stopped_for, one->status.server().rival_cluster_id());
   }
   PANDO_RETURN_IF_ERROR(CheckOneFounding(survey));
@@ -274,9 +266,7 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
                     "servers would serve beside the restored ensemble.\n");
   }
   if (!plan.outdated.empty()) {
-    absl::StrAppend(
-        &text, "- The data of ", ServersText(plan.outdated),
-        " is set aside. A server before 0.5.0 needs a restart on an empty directory.\n");
+    absl::StrAppend(&text, "- The data of ", ServersText(plan.outdated), " is set aside.\n");
   }
   return text;
 }

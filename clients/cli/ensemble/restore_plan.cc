@@ -42,12 +42,6 @@ uint64_t EnsembleOf(const Survey::Answer& answer) {
 }
 
 absl::Status AddToRestore(const Survey::Answer& answer, RestorePlan* plan) {
-  if (answer.status.server().phase().empty()) {
-    return absl::FailedPreconditionError(
-        absl::StrCat("server ", answer.id(),
-                     " is too old for this command: upgrade it, or stop all servers and use `pando "
-                     "snapshot restore`"));
-  }
   for (const auto& [id, other] : plan->servers) {
     const bool is_double = id == answer.id() && other.status.server().storage_id() !=
                                                     answer.status.server().storage_id();

@@ -91,7 +91,6 @@ void SuccessionSteps::CheckBuilt(const ServerStatuses& statuses) {
   }
 }
 
-// A server of release 0.5.0 finishes its successor by itself.
 std::vector<ServerCall> SuccessionSteps::Finish(const ServerStatuses& statuses) {
   const v1::StatusResponse* const first = FindStatus(statuses, first_);
   if (first == nullptr) {

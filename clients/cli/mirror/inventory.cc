@@ -16,7 +16,8 @@ Fingerprint FingerprintOf(const model::NodeBytes& data, const model::Acl& acl,
   }
   // Null and empty data must differ.
   constexpr uint64_t kNullSeed = 1;
-  return {data ? base::Hash64(*data) : base::Hash64("", kNullSeed), base::Hash64(bytes), counters};
+  return {data ? base::Hash64(*data) : base::Hash64("", kNullSeed), base::Hash64(bytes), counters,
+          model::DataBytes(data)};
 }
 
 void NormalizeRoot(std::string_view path, model::NodeBytes* data) {

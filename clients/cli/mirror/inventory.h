@@ -21,6 +21,7 @@ struct Fingerprint {
   uint64_t data = 0;
   uint64_t acl = 0;
   Counters counters;
+  uint64_t data_bytes = 0;
   friend bool operator==(const Fingerprint&, const Fingerprint&) = default;
 };
 Fingerprint FingerprintOf(const model::NodeBytes& data, const model::Acl& acl,

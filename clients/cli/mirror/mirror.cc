@@ -178,7 +178,7 @@ void Mirror::Put(EntryIterator at, subtree::Node node) {
   // A new node starts with the numbers of its deleted children. The others follow with them.
   node.next_sequence = write.is_new ? node.next_sequence - node.children_count : 0;
   write = PlanWrite(std::move(write), std::move(node), options_.raise_max);
-  entry.print = {print.data, print.acl, write.after};
+  entry.print = {print.data, print.acl, write.after, print.data_bytes};
   if (!write.is_new && write.after == write.before) return;
   if (Entry* parent = write.is_new ? ParentOf(at) : nullptr) {
     ++parent->print.counters.next_sequence;
@@ -484,8 +484,9 @@ Inventory Mirror::Copied() const {
   Inventory inventory;
   for (const auto& [path, entry] : entries_) {
     if (entry.copy_state != CopyState::kCopied) continue;
-    inventory.emplace_hint(inventory.end(), path,
-                           Fingerprint{entry.print.data, entry.print.acl, entry.counters});
+    inventory.emplace_hint(
+        inventory.end(), path,
+        Fingerprint{entry.print.data, entry.print.acl, entry.counters, entry.print.data_bytes});
   }
   return inventory;
 }

@@ -120,12 +120,10 @@ class NodeWriter {
     }
     if (kind != Write::Kind::kCount && IsUnexpected(reason) && !job.revised)
       return SendRead(std::move(job));
-    const bool is_unsupported = reason == v1::REASON_INVALID_ARGUMENT;
-    const bool is_of_stat = is_unsupported || (failed != nullptr && failed->has_import_stat());
+    const bool is_of_stat = failed != nullptr && failed->has_import_stat();
     if (kind == Write::Kind::kRemove || !job.with_stat() || !is_of_stat)
       return Fail(job, result.error());
-    job.obstacle =
-        is_unsupported ? kStatNeedsUpgrade : DescribeOperationError(ErrorOf(result.error()));
+    job.obstacle = DescribeOperationError(ErrorOf(result.error()));
     WriteRest(std::move(job));
   }
 

@@ -9,7 +9,7 @@
 #include "base/host_port.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/ensemble/description.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "cli/output/output.h"
 #include "cli/output/progress.h"
 #include "cli/setup/issuing.h"

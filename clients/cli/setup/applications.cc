@@ -105,11 +105,8 @@ absl::Status WithdrawRevoked(Site* site, const std::string& name, bool is_in_dou
         "write`.\n",
         name, earlier.identity.id)));
   }
-  absl::Status withdrawn = SendWithdrawals(site, {earlier});
-  if (!withdrawn.ok() && !absl::IsUnimplemented(withdrawn)) return withdrawn;
-  Note(absl::StrCat("any earlier profile of ", name,
-                    withdrawn.ok() ? " is withdrawn, because it had no role" : " gets in again: ",
-                    withdrawn.message()));
+  PANDO_RETURN_IF_ERROR(SendWithdrawals(site, {earlier}));
+  Note(absl::StrCat("any earlier profile of ", name, " is withdrawn, because it had no role"));
   return absl::OkStatus();
 }
 

@@ -9,9 +9,10 @@
 
 #include "absl/strings/str_cat.h"
 #include "base/hash.h"
-#include "base/read_file.h"
 #include "base/status.h"
+#include "cli/connection/tls_options.h"
 #include "cli/files/files.h"
+#include "cli/files/text_file.h"
 #include "cli/setup/profile.h"
 #include "tls/trial.h"
 
@@ -26,7 +27,7 @@ std::string IssuedKeysLine(const std::string& text) {
 }
 
 absl::StatusOr<std::string> ReadText(const std::string& path) {
-  return base::ReadTextFile(path, kProfileBytesMax);
+  return ReadUserText(path, kProfileBytesMax);
 }
 
 absl::StatusOr<std::string> ReadOptionalText(const std::string& path) {
@@ -50,9 +51,10 @@ absl::StatusOr<std::string> FileInMemory(std::string_view text) {
 }
 
 absl::StatusOr<tls::Material> LoadHostCertificates(const std::string& folder) {
-  absl::StatusOr<tls::Material> material = tls::Load({.certificate = In(folder, kCertificateFile),
-                                                      .key = In(folder, kKeyFile),
-                                                      .ca = In(folder, kCaFile)});
+  absl::StatusOr<tls::Material> material =
+      LoadTlsFiles({.files = {.certificate = In(folder, kCertificateFile),
+                              .key = In(folder, kKeyFile),
+                              .ca = In(folder, kCaFile)}});
   if (!material.ok()) return absl::FailedPreconditionError(material.status().message());
   const base::WallTime now{int64_t{std::time(nullptr)} * 1'000};
   const std::string rejection = tls::FindRejection(*material, now, /*mutual=*/true);

@@ -316,8 +316,9 @@ bool NeedsRestart(const Installation& facts) {
 }
 
 // A first installation goes on without its remote, which may be lost together with the old hosts.
+// It then gets the failure in `*deferred`, to report it at the end.
 absl::Status CheckBackups(const InstallOptions& options, const Installation& facts, uid_t user,
-                          gid_t group) {
+                          gid_t group, absl::Status* deferred) {
   const std::string& backups = facts.backup_files.at(kBackupConfigFile);
   if (!facts.has_new_backup_files && IsSameServer(facts.offered, facts.installed))
     return absl::OkStatus();
@@ -331,7 +332,7 @@ absl::Status CheckBackups(const InstallOptions& options, const Installation& fac
                  absl::StrCat("setpriv --clear-groups --reuid=", user, " --regid=", group, " "));
   if (facts.has_server && !facts.is_adopted)
     return base::Annotate(tried, "nothing was changed with " + options.folder);
-  if (!tried.ok()) Note(std::string{tried.message()});
+  *deferred = tried;
   return absl::OkStatus();
 }
 
@@ -457,7 +458,8 @@ absl::Status Install(const InstallOptions& options) {
   const absl::StatusOr<model::Withdrawals> withdrawals = MergeWithdrawals(options.folder);
   if (!withdrawals.ok()) return withdrawals.status();
   PANDO_RETURN_IF_ERROR(CheckCaIsNotWithdrawn(options.folder, *material, *withdrawals));
-  PANDO_RETURN_IF_ERROR(CheckBackups(options, *facts, uid, gid));
+  absl::Status backups;
+  PANDO_RETURN_IF_ERROR(CheckBackups(options, *facts, uid, gid, &backups));
   // The service must be able to enter the folders that are made here, whatever root's umask is.
   ::umask(S_IWGRP | S_IWOTH);
   PANDO_RETURN_IF_ERROR(MakeFolders(In(kInstalledFolder, "tls")));
@@ -486,7 +488,7 @@ absl::Status Install(const InstallOptions& options) {
   Print(absl::StrCat("server ", FindSetting(*config, "id"),
                      facts->runs && !restarts ? " has the certificates of " : " has started with ",
                      options.folder, "\n"));
-  return absl::OkStatus();
+  return base::Annotate(backups, "the server is installed, but it has no working backups");
 }
 
 }  // namespace pando::cli::setup

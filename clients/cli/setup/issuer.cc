@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/check.h"
 #include "base/status.h"
+#include "cli/files/utf8_copy.h"
 #include "tls/certificate.h"
 #include "tls/pem.h"
 
@@ -42,8 +43,9 @@ absl::StatusOr<Issuer> MakeIssuer(const OwnCa& own, const std::string& organizat
   }
   std::string text;
   for (const std::string& file : {own.certificate, own.key}) {
-    const absl::StatusOr<std::string> pem = tls::ReadPemFile(file);
-    if (!pem.ok()) return pem.status();
+    const Utf8Copy copy(file, tls::kPemFileBytesMax);
+    const absl::StatusOr<std::string> pem = tls::ReadPemFile(copy.path());
+    if (!pem.ok()) return copy.WithOriginalName(pem.status());
     if (text != *pem) text += *pem;
   }
   absl::StatusOr<Issuer> issuer = ParseIssuer(text, organization);

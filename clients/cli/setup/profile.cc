@@ -5,6 +5,7 @@
 #include "base/read_file.h"
 #include "base/remembered.h"
 #include "base/status.h"
+#include "cli/files/text_file.h"
 #include "model/path.h"
 #include "pando/client/internal/root.h"
 
@@ -30,7 +31,8 @@ absl::StatusOr<Profile> ReadProfile(const std::string& path) {
   PANDO_RETURN_IF_ERROR(client::internal::CheckProfilePath(path));
   const absl::StatusOr<std::string> bytes = base::ReadFileOrRememberedPipe(path, kProfileBytesMax);
   if (!bytes.ok()) return absl::InvalidArgumentError(bytes.status().message());
-  const absl::StatusOr<client::internal::Profile> parsed = client::internal::ParseProfile(*bytes);
+  const absl::StatusOr<client::internal::Profile> parsed =
+      client::internal::ParseProfile(ConvertUtf16(*bytes));
   const absl::Status form = parsed.ok() ? CheckProfileRoot(parsed->endpoints) : parsed.status();
   if (!form.ok()) {
     return absl::InvalidArgumentError(

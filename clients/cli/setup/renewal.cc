@@ -8,7 +8,7 @@
 #include "base/host_port.h"
 #include "base/status.h"
 #include "base/text.h"
-#include "cli/ensemble/description.h"
+#include "cli/ensemble/ensemble_status.h"
 #include "cli/setup/adoption.h"
 #include "cli/setup/issuing.h"
 #include "cli/setup/tree_access.h"
@@ -45,7 +45,6 @@ absl::Status ProbeMembers(Site* site, Issuer* signer, const std::string& trusted
     options->endpoints = {address};
     Connection connection(*options);
     const absl::StatusOr<v1::DescribeServerResponse> server = AskDescription(&connection);
-    if (absl::IsUnimplemented(server.status())) continue;
     // The handshake cannot tell apart two CAs below one root.
     if (server.ok() && HasCa(server->peer_cas(), *signer) &&
         (site->folder.trust.next || HasCa(server->certificate(), *signer))) {

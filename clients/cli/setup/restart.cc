@@ -4,7 +4,6 @@
 #include "base/status.h"
 #include "cli/connection/cluster_id.h"
 #include "cli/connection/health.h"
-#include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/setup/host_folder.h"
 #include "cli/setup/profile.h"

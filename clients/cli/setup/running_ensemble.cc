@@ -9,7 +9,6 @@
 #include "base/status.h"
 #include "cli/connection/cluster_id.h"
 #include "cli/connection/set_or_create.h"
-#include "cli/ensemble/description.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/survey.h"
 #include "cli/output/acl_text.h"

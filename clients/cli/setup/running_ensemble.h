@@ -20,7 +20,6 @@ namespace pando::cli::setup {
 
 struct RunningServer {
   v1::Member member;
-  // It is UNIMPLEMENTED for a server before 0.5.0.
   absl::StatusOr<v1::DescribeServerResponse> description;
 
   // Returns none without a description.

@@ -12,6 +12,7 @@
 #include "cli/connection/cluster_id.h"
 #include "cli/connection/diagnosis.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/files/utf8_copy.h"
 #include "cli/output/output.h"
 #include "cli/setup/issuing.h"
 #include "cli/setup/kubernetes.h"
@@ -29,7 +30,8 @@ constexpr std::chrono::seconds kHandshakeTimeMax{2};
 
 absl::Status CheckProfileBelongs(const EnsembleFolder& folder, const std::string& file) {
   if (file.empty()) return absl::OkStatus();
-  const std::string id = ClusterIdInCertificate(tls::ReadPemFile(file).value_or(""));
+  const Utf8Copy copy(file, tls::kPemFileBytesMax);
+  const std::string id = ClusterIdInCertificate(tls::ReadPemFile(copy.path()).value_or(""));
   if (id.empty() || NameOneEnsemble(id, folder.layout.cluster_id)) return absl::OkStatus();
   return absl::InvalidArgumentError(absl::StrCat(
       "nothing was changed, because ", file, " belongs to another ensemble than the folder ",

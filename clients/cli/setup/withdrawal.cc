@@ -184,11 +184,6 @@ model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name) {
 
 absl::Status SendWithdrawals(Site* site, const model::Withdrawals& withdrawals) {
   RunningEnsemble& running = *site->running;
-  for (const auto& [id, server] : running.servers) {
-    const absl::Status& why = server.description.status();
-    if (absl::IsUnimplemented(why))
-      return base::Annotate(why, absl::StrCat("server ", id, " cannot withdraw credentials"));
-  }
   site->folder.PutWithdrawals(withdrawals);
   v1::WithdrawResponse response;
   PANDO_RETURN_IF_ERROR(running.connection.Call(CallKind::kRepeatableWrite,

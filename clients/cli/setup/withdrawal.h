@@ -18,7 +18,6 @@ absl::Status RetireApplication(Site* site, const std::string& name, const Consen
 // Returns the withdrawal of all certificates with this common name that have been issued so far.
 model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name);
 // Gives them to the ensemble and the folder, and waits for each member that answers.
-// UNIMPLEMENTED: a member is too old, and nothing was changed.
 absl::Status SendWithdrawals(Site* site, const model::Withdrawals& withdrawals);
 
 }  // namespace pando::cli::setup

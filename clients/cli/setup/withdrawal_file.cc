@@ -9,6 +9,7 @@
 #include "base/check.h"
 #include "base/read_file.h"
 #include "base/status.h"
+#include "cli/files/text_file.h"
 #include "tls/ca_name.h"
 
 namespace pando::cli::setup {
@@ -26,7 +27,7 @@ absl::StatusOr<model::Withdrawals> ParseWithdrawalFile(const std::string& text) 
 }  // namespace
 
 absl::StatusOr<model::Withdrawals> ReadWithdrawalFile(const std::string& path) {
-  const absl::StatusOr<std::string> text = base::ReadTextFile(path, acl::kWithdrawalListBytesMax);
+  const absl::StatusOr<std::string> text = ReadUserText(path, acl::kWithdrawalListBytesMax);
   if (absl::IsNotFound(text.status())) return model::Withdrawals();
   if (!text.ok()) return text.status();
   absl::StatusOr<model::Withdrawals> withdrawals = ParseWithdrawalFile(*text);

@@ -10,20 +10,6 @@
 #include "pando/v1/history.grpc.pb.h"
 
 namespace pando::cli::subtree {
-namespace {
-
-absl::Status HistoryTooOld() {
-  return absl::FailedPreconditionError(
-      "this version of the server reads its history only oldest first, and not for whole subtrees; "
-      "upgrade it");
-}
-
-bool LacksPrevious(const v1::HistoryEntry& entry) {
-  return entry.event().kind() != v1::EVENT_KIND_CREATED && !entry.has_previous() &&
-         !entry.unreadable();
-}
-
-}  // namespace
 
 absl::StatusOr<int64_t> SyncedRevision(Connection* connection) {
   const auto synced = connection->Read(&v1::TreeService::Stub::Sync);
@@ -53,13 +39,11 @@ absl::StatusOr<HistoryStart> ForEachChange(
   do {
     const auto page = connection->Read(&v1::HistoryService::Stub::ListChanges, request);
     if (!page.ok()) return page.status();
-    if (page->newest_first() != request.newest_first()) return HistoryTooOld();
     // The start of the log is taken from the page with the oldest changes, because the log may be
     // trimmed between two pages.
     if (request.newest_first() || request.page_token().empty())
       start = {page->oldest_revision(), page->oldest_time_ms()};
     for (const v1::HistoryEntry& entry : page->entries()) {
-      if (request.with_previous() && LacksPrevious(entry)) return HistoryTooOld();
       const absl::StatusOr<bool> goes_on = take(entry);
       if (!goes_on.ok()) return goes_on.status();
       if (!*goes_on) return start;

@@ -29,8 +29,7 @@ struct HistoryStart {
 // but without its new data.
 v1::ListChangesRequest RequestForChanges(const std::string& path, bool recursive);
 
-// Calls `take` for each change until it returns false or an error. Fails if the server is too old
-// for newest_first or with_previous.
+// Calls `take` for each change until it returns false or an error.
 absl::StatusOr<HistoryStart> ForEachChange(
     Connection* connection, v1::ListChangesRequest request,
     const std::function<absl::StatusOr<bool>(const v1::HistoryEntry&)>& take);

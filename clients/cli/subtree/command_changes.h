@@ -16,7 +16,7 @@
 namespace pando::cli::subtree {
 
 // Selects the changes of a session, or those in a range of revisions. A range is what a command
-// prints if it has no session, like the commands of release 0.4.0. It is meant to stand for that
+// prints if it has no session. It is meant to stand for that
 // command, so it leaves out expiries and the changes of applications' sessions.
 struct ChangeSelector {
   // The id of a session is the revision that has opened it.

@@ -9,6 +9,7 @@
 #include "absl/strings/str_cat.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "model/limits.h"
 #include "model/path.h"
 
@@ -92,6 +93,8 @@ std::optional<model::NamespaceMember> ParseDumpedMember(const std::string& text)
   return std::nullopt;
 }
 
+bool IsUtf8Text(std::string_view line) { return base::IsUtf8(line) && !line.contains('\0'); }
+
 }  // namespace
 
 DumpParser::DumpParser(std::function<absl::Status(Node)> take)
@@ -119,6 +122,8 @@ absl::Status DumpParser::TakeLine(std::string_view line) {
   if (ended_) return Malformed("there is more after the dump's last line; a file has one dump");
   absl::StatusOr<JsonFields> fields = JsonFields::Parse(line);
   if (!fields.ok()) {
+    if (!input_ended_ && !IsUtf8Text(line))
+      return Malformed("it is not UTF-8 text: save the file as UTF-8");
     return input_ended_ ? base::Annotate(fields.status(), "the dump is truncated or damaged")
                         : fields.status();
   }
@@ -133,6 +138,7 @@ absl::Status DumpParser::TakeHeader(std::string_view line) {
   absl::StatusOr<JsonFields> fields = JsonFields::Parse(line);
   if (!fields.ok() || fields->TakeString("format") != kDumpFormat) {
     return Malformed(
+        IsUtf8Text(line) ? "" : "it is not UTF-8 text, and so ",
         "not a dump, which has one JSON object per line and begins with {\"format\":\"",
         kDumpFormat, "\",…}");
   }

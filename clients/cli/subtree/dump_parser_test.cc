@@ -84,31 +84,40 @@ TEST(DumpParser, ReadsWhatWasWrittenHoweverItIsSavedAndCut) {
   }
 }
 
-TEST(DumpParser, ReadsUtf16AndUtf32) {
-  // One byte of U+010A and both of U+0A0D are those of line ends.
-  const std::u32string text =
-      U"\ufeff{\"format\":\"pando-dump\",\"version\":1,\"path\":\"/a\"}\r\n"
-      U"{\"path\":\"/a\",\"data\":\"\u010a\u0a0d\"}\r\n{\"end\":true}\r\n";
-  for (const size_t unit : {2U, 4U}) {
-    for (const bool big_endian : {false, true}) {
-      std::string bytes;
-      for (const char32_t c : text) {
-        for (size_t i = 0; i < unit; ++i) {
-          bytes.push_back(static_cast<char>(c >> (8 * (big_endian ? unit - 1 - i : i))));
-        }
-      }
-      const absl::StatusOr<std::vector<Node>> parsed = Parsed(bytes, 3);
-      ASSERT_EQ(parsed.status(), absl::OkStatus()) << unit << " " << big_endian;
-      EXPECT_EQ(parsed->at(0).data, "\u010a\u0a0d");
+std::string Utf16Bytes(std::u16string_view text, bool big_endian) {
+  std::string bytes;
+  for (const char16_t unit : text) {
+    bytes.push_back(static_cast<char>(big_endian ? unit >> 8 : unit));
+    bytes.push_back(static_cast<char>(big_endian ? unit : unit >> 8));
+  }
+  return bytes;
+}
+
+TEST(DumpParser, ReadsUtf16OnlyWithItsMark) {
+  // One byte of U+010A and both of U+0A0D are those of line ends. U+1F333 has two units.
+  const std::u16string text =
+      u"\ufeff{\"format\":\"pando-dump\",\"version\":1,\"path\":\"/a\"}\r\n"
+      u"{\"path\":\"/a\",\"data\":\"\u010a\u0a0d\U0001f333\"}\r\n{\"end\":true}\r\n";
+  std::u16string damaged = text;
+  damaged.erase(damaged.find(u"\U0001f333"), 1);
+  for (const bool big_endian : {false, true}) {
+    for (const size_t piece : {1U, 3U, 1'000U}) {
+      const absl::StatusOr<std::vector<Node>> parsed = Parsed(Utf16Bytes(text, big_endian), piece);
+      ASSERT_EQ(parsed.status(), absl::OkStatus()) << piece << " " << big_endian;
+      EXPECT_EQ(parsed->at(0).data, "\u010a\u0a0d\U0001f333");
     }
+    EXPECT_THAT(Refusal(Utf16Bytes(text.substr(1), big_endian)),
+                ::testing::StartsWith("line 1: it is not UTF-8 text"));
+    EXPECT_THAT(Refusal(Utf16Bytes(damaged, big_endian)),
+                ::testing::StartsWith("line 2: it is not UTF-8 text"));
   }
 }
 
 TEST(DumpParser, NamesTheLineAndTheCause) {
   const std::pair<std::string, std::string> kCases[] = {
       {R"({"path":"/a","data":"x")", "not valid JSON"},
-      {"{\"path\":\"/a\",\"data\":\"\xff\"}", "not valid JSON"},
-      {R"({"path":"/a","data":"x"})" + std::string(1, '\0') + "y", "it has a NUL"},
+      {"{\"path\":\"/a\",\"data\":\"\xff\"}", "it is not UTF-8 text"},
+      {R"({"path":"/a","data":"x"})" + std::string(1, '\0') + "y", "it is not UTF-8 text"},
       {"[1]", "expected a JSON object"},
       {R"({"data":null})", "'path' is missing"},
       {R"({"path":"/a/","data":null})", "'/a/' is not a valid path"},
@@ -158,7 +167,7 @@ TEST(DumpParser, LimitsTheData) {
 TEST(LineSplitter, RefusesALongLineBeforeItEnds) {
   LineSplitter lines(8, [](std::string_view) { return absl::OkStatus(); });
   EXPECT_EQ(lines.Feed("12345678\n12345678"), absl::OkStatus());
-  EXPECT_EQ(lines.Feed("9").message(), "it is longer than 8 characters");
+  EXPECT_EQ(lines.Feed("9").message(), "it is longer than 8 bytes");
   EXPECT_EQ(lines.line(), 2);
 }
 

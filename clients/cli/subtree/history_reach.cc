@@ -17,8 +17,6 @@ namespace {
 constexpr std::chrono::milliseconds kHistoryProbeTimeMax{3'000};
 // This is the lowest value of --changes-bytes.
 constexpr uint64_t kChangeLogBytesMin = 64 * model::kKiB;
-// Servers before 0.4.0 do not report their --changes-bytes, so their default is assumed.
-constexpr uint64_t kUntoldChangeLogBytes = 256 * model::kMiB;
 
 // Returns a page without changes, for the facts that it has about the change log. If the server
 // refuses, the page is empty, and the caller's own request will report the refusal.
@@ -31,9 +29,7 @@ absl::StatusOr<v1::ListChangesResponse> DescribeChangeLog(Connection* connection
   // With this range, the server neither reads its log nor waits for it to be written.
   request.set_end_revision(1);
   auto page = connection->Read(&v1::HistoryService::Stub::ListChanges, request);
-  const ServerError& refusal = connection->refusal();
-  if (page.ok() || (refusal.reason.empty() && refusal.code != grpc::StatusCode::UNIMPLEMENTED))
-    return page;
+  if (page.ok() || connection->refusal().reason.empty()) return page;
   return v1::ListChangesResponse();
 }
 
@@ -61,9 +57,8 @@ absl::StatusOr<std::string> WhyHistoryCannotKeep(Connection* connection, const s
   if (needed <= kChangeLogBytesMin) return std::string();
   const auto page = DescribeChangeLog(connection, path);
   if (!page.ok()) return page.status();
-  const auto told_bytes = static_cast<uint64_t>(page->log_bytes_max());
-  const uint64_t log_bytes = told_bytes == 0 ? kUntoldChangeLogBytes : told_bytes;
-  if (needed <= log_bytes) return std::string();
+  const auto log_bytes = static_cast<uint64_t>(page->log_bytes_max());
+  if (log_bytes == 0 || needed <= log_bytes) return std::string();
   return absl::StrCat("its changes take about ", BytesText(bytes),
                       ", which is more than half of the server's history of ", BytesText(log_bytes),
                       " (--changes-bytes)");

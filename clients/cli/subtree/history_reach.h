@@ -18,6 +18,8 @@ namespace pando::cli::subtree {
 inline constexpr uint64_t kUndoableRequestBytesMax = model::kPreviousBytesMax;
 // Of the data that one request deletes, it keeps this much if that fits half of its change log.
 inline constexpr uint64_t kUndoableDeletionBytesMax = 128 * model::kMiB;
+// A change takes about this much of the change log besides its path and its data.
+inline constexpr uint64_t kLoggedChangeBytes = 100;
 
 // What a command does about a change that could not be undone from the history.
 enum class OnLoss {
@@ -26,7 +28,7 @@ enum class OnLoss {
 };
 
 // Returns why the change log may not keep `bytes` of changes at `path` long enough to undo them, or
-// "". A server that is too old to report the size of its log is assumed to have the default.
+// "".
 absl::StatusOr<std::string> WhyHistoryCannotKeep(Connection* connection, const std::string& path,
                                                  uint64_t bytes);
 

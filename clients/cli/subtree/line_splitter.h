@@ -1,6 +1,6 @@
-// LineSplitter: cuts a stream of text into lines, for files too large for base::DecodeText.
+// LineSplitter: cuts a stream of text into lines, for files too large for ReadUserText.
 //
-// Like that function, it accepts UTF-8, UTF-16 and UTF-32, and LF, CRLF and CR.
+// Like that function, it converts UTF-16, and accepts LF, CRLF and CR.
 #ifndef PANDO_CLIENTS_CLI_SUBTREE_LINE_SPLITTER_H_
 #define PANDO_CLIENTS_CLI_SUBTREE_LINE_SPLITTER_H_
 
@@ -12,18 +12,20 @@
 #include <utility>
 
 #include "absl/status/status.h"
+#include "cli/files/text_file.h"
 
 namespace pando::cli::subtree {
 
 class LineSplitter {
  public:
-  // Gets each line that is not blank, trimmed and in UTF-8. An error stops the splitter.
+  // Gets each line that is not blank, trimmed. It may have bytes that are not UTF-8. An error
+  // stops the splitter.
   using Take = std::function<absl::Status(std::string_view line)>;
 
-  LineSplitter(size_t line_units_max, Take take)
-      : line_units_max_(line_units_max), take_(std::move(take)) {}
+  LineSplitter(size_t line_bytes_max, Take take)
+      : line_bytes_max_(line_bytes_max), take_(std::move(take)) {}
 
-  // Besides the errors of `take`, INVALID_ARGUMENT: a line is too long or cannot be decoded.
+  // Besides the errors of `take`, INVALID_ARGUMENT: a line is too long.
   absl::Status Feed(std::string_view bytes);
   // Takes a last line that has no line end.
   absl::Status Finish();
@@ -32,16 +34,14 @@ class LineSplitter {
   int64_t line() const { return line_; }
 
  private:
-  void DetectEncoding();
   absl::Status Split();
   absl::Status Emit(std::string_view bytes);
 
-  const size_t line_units_max_;
+  const size_t line_bytes_max_;
   const Take take_;
-  size_t unit_bytes_ = 0;  // 0: not known yet
-  std::string_view mark_;  // the byte order mark of UTF-16 or UTF-32
-  std::string rest_;       // from the start of the current line
-  size_t scanned_ = 0;     // this much of `rest_` has no line end
+  Utf16Converter converter_;
+  std::string rest_;    // from the start of the current line
+  size_t scanned_ = 0;  // this much of `rest_` has no line end
   bool after_cr_ = false;
   int64_t line_ = 1;
 };

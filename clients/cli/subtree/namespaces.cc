@@ -35,7 +35,7 @@ SourceNamespace NamespaceOf(const v1::Namespace& listed) {
 absl::StatusOr<std::vector<SourceNamespace>> ReadNamespaces(Connection* connection,
                                                             const std::string& whole_top,
                                                             bool with_foreign) {
-  const auto all = FetchNamespacesIfAny(connection);
+  const auto all = FetchAllNamespaces(connection);
   if (!all.ok()) return all.status();
   std::vector<SourceNamespace> found;
   for (const v1::Namespace& space : *all) {

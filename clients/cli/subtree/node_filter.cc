@@ -5,9 +5,10 @@
 #include <array>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/status.h"
 #include "base/text.h"
+#include "cli/subtree/fold_case.h"
 
 namespace pando::cli::subtree {
 
@@ -23,6 +24,10 @@ absl::StatusOr<std::unique_ptr<NodeFilter>> NodeFilter::Create(Conditions condit
   if (conditions.older && conditions.newer && *conditions.older >= *conditions.newer) {
     return absl::InvalidArgumentError(
         "no node can be both that old (--older) and that new (--newer)");
+  }
+  if (conditions.ignore_case) {
+    for (const auto& text : {conditions.name, conditions.path, conditions.data, conditions.regex})
+      PANDO_RETURN_IF_ERROR(CheckCanFoldCase(text.value_or("")));
   }
   std::unique_ptr<NodeFilter> filter(new NodeFilter(std::move(conditions), now_ms));
   const Conditions& given = filter->conditions_;
@@ -42,7 +47,7 @@ NodeFilter::NodeFilter(Conditions conditions, int64_t now_ms)
       now_ms_(now_ms),
       utf8_(::newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr)),
       locale_before_(::uselocale(utf8_)) {
-  if (conditions_.data && conditions_.ignore_case) absl::AsciiStrToLower(&*conditions_.data);
+  if (conditions_.data && conditions_.ignore_case) conditions_.data = FoldCase(*conditions_.data);
 }
 
 NodeFilter::~NodeFilter() {
@@ -74,9 +79,8 @@ bool NodeFilter::MatchesStat(const v1::Stat& stat) const {
 
 bool NodeFilter::MatchesData(const std::string& data) const {
   if (conditions_.data) {
-    const size_t found = conditions_.ignore_case
-                             ? absl::AsciiStrToLower(data).find(*conditions_.data)
-                             : data.find(*conditions_.data);
+    const size_t found = conditions_.ignore_case ? FoldCase(data).find(*conditions_.data)
+                                                 : data.find(*conditions_.data);
     if (found == std::string::npos) return false;
   }
   if (!regex_) return true;

@@ -22,7 +22,7 @@ struct Conditions {
   std::optional<std::string> path;   // the same; * also matches slashes
   std::optional<std::string> data;   // bytes that the data contains
   std::optional<std::string> regex;  // as for grep -E
-  bool ignore_case = false;          // for all four; for `data` only in ASCII
+  bool ignore_case = false;          // for all four
   std::optional<int64_t> bytes_min;
   std::optional<int64_t> bytes_max;
   std::optional<std::chrono::milliseconds> older;  // since the data was last set

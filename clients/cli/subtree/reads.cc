@@ -34,14 +34,8 @@ absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connectio
   return all;
 }
 
-absl::StatusOr<std::vector<v1::Namespace>> FetchNamespacesIfAny(Connection* connection) {
-  absl::StatusOr<std::vector<v1::Namespace>> all = FetchNamespaces(connection, "");
-  // A server that is too old for namespaces answers UNIMPLEMENTED. A new server answers
-  // INVALID_ARGUMENT while its ensemble still has an old one.
-  const ServerError& refusal = connection->refusal();
-  if (refusal.code == grpc::StatusCode::UNIMPLEMENTED || refusal.reason == "INVALID_ARGUMENT")
-    all.emplace();
-  return all;
+absl::StatusOr<std::vector<v1::Namespace>> FetchAllNamespaces(Connection* connection) {
+  return ListNamespaces(connection, "");
 }
 
 void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,

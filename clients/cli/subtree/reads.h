@@ -27,8 +27,8 @@ absl::StatusOr<model::Acl> FetchAcl(Connection* connection, std::string_view pat
 // Returns the namespaces that this client may see, or only the one at `path`.
 absl::StatusOr<std::vector<v1::Namespace>> FetchNamespaces(Connection* connection,
                                                            const std::string& path);
-// Returns all namespaces that this client may see, or none if the ensemble is too old to have any.
-absl::StatusOr<std::vector<v1::Namespace>> FetchNamespacesIfAny(Connection* connection);
+// Returns all namespaces that this client may see.
+absl::StatusOr<std::vector<v1::Namespace>> FetchAllNamespaces(Connection* connection);
 
 // Adds to a transaction the condition that `subject` of the node at `path` equals `number`.
 void AddEquals(const std::string& path, v1::CompareSubject subject, int64_t number,

@@ -209,8 +209,6 @@ absl::Status ReadTree(Connection* connection, const std::string& top, const Read
       system_children = 1;
       return absl::OkStatus();
     }
-    // The cluster id is set again here, because an old server has refused the list of namespaces,
-    // and so tells its id only in the walk.
     if (node.path.empty()) tree->origin.cluster = ClusterIdText(connection->cluster());
     if (progress) progress->Step(static_cast<uint64_t>(node.data_length));
     return TakeNode(std::move(node), &entry, options, tree);

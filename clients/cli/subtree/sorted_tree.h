@@ -29,7 +29,7 @@ struct SortedTree {
   uint64_t lost = 0;               // those of them that the history lacks
   std::string unreadable_example;  // may be empty
   uint64_t hidden_hashes = 0;      // nodes for which HidesHashes is true
-  bool kinds_known = true;         // false: the server is too old to tell
+  bool kinds_known = true;         // false: an old history or dump does not tell them
 };
 
 struct ReadOptions {

@@ -145,6 +145,17 @@ class Job(harness.TestCase):
         server.pando("rm", "/zookeeper/backup-uploads")
         self.assertTrue(json.loads(self.back_up(server).stdout)["recorded"])
 
+    def test_a_backup_that_cannot_be_recorded_fails_and_lets_none_expire(self):
+        server = self.server(f"--cluster-id={ID}").spawn()
+        server.pando("--timeout=60s", "bootstrap")
+        self.save_as(server, name_of_day(1))
+        server.pando("create", "-p", RECORD, "26h")
+        server.pando("acl", "set", RECORD, "world:anyone:r")
+        done = self.back_up(server, "--keep=1", check=False)
+        self.assertEqual(done.returncode, 1, done.stderr)
+        self.assertIn("the backup is good, but the servers could not record it", done.stderr)
+        self.assertEqual(self.stored(), [name_of_day(1), json.loads(done.stdout)["name"]])
+
     def test_a_misspelt_variable_is_named(self):
         server = self.server().start()
         done = self.back_up(server, env=server.environment() | {"PANDO_BACKUP_KEEP_DAYLY": "30"})

@@ -50,10 +50,28 @@ class Statuses(harness.TestCase):
         self.pando("create", "-p", "/app/open")
         self.pando(*ANN, "create", "/app/private", "--acl", "auth::cdrwa")
         self.pando(*ANN, "create", "/app/private/a")
-        for words in (["ls", "-R"], ["tree"], ["acl", "get", "-R"]):
+        for words in (["ls", "-R"], ["tree"], ["acl", "get", "-R"], ["ls", "-l"], ["history", "-r"]):
             self.assertIn("open", self.fails(*words, "/app", says="you may not read"))
             self.pando(*ANN, *words, "/app")
         self.assertEqual(self.pando("ls", "/app").stdout, "open\nprivate\n")
+        self.fails("history", "/app/private", says="PERMISSION_DENIED")
+
+    def test_find_ignores_the_case_of_any_letter(self) -> None:
+        self.pando("create", "/Ärger", "Große ÜBUNG")
+        for condition in (["--data", "grosse übung"], ["--name", "äRGER"], ["--regex", "übung$"]):
+            self.assertEqual(self.pando("find", "-i", *condition).stdout, "/Ärger\n", condition)
+            self.assertEqual(self.pando("find", *condition).stdout, "", condition)
+
+    def test_deletion_in_batches_names_its_reason(self) -> None:
+        self.pando("create", "-p", "/app/open")
+        self.pando(*ANN, "create", "/app/private", "--acl", "auth::cdrwa")
+        said = self.pando("rm", "-r", "/app").stderr
+        self.assertRegex(said, "you may not read /app/private.* in batches")
+        self.assertNotIn("too large", said)
+
+    def test_queue_of_a_lock_says_which_time_it_shows(self) -> None:
+        shown = self.pando("lock", "/l", "--", harness.PANDO, "lock", "/l", "--show").stdout
+        self.assertIn("QUEUED AT", shown)
 
     def test_dry_run_of_an_acl_that_would_be_refused_fails(self) -> None:
         self.pando("create", "/app", "--acl", "world:anyone:r")

@@ -66,6 +66,19 @@ class Inputs(harness.TestCase):
         failed = self.pandod.pando("txn", "-", input="get /a\n\nget /b", check=False)
         self.assertRegex(failed.stderr, r"line 3: .*NO_NODE")
 
+    def test_no_encoding_is_guessed(self):
+        file = self.folder / "saved"
+        dump = self.out("dump", "/")
+        for encoding in "latin-1", "utf-16-le", "utf-16-be", "utf-32":
+            for words, text in ((["txn"], "create /größe"), (["load"], dump),
+                                (["whoami", "--auth-file"], "digest:ann:größe")):
+                with self.subTest(encoding=encoding, words=words):
+                    file.write_bytes(text.replace('"/"', '"/größe"').encode(encoding))
+                    done = self.pandod.pando(*words, file, check=False)
+                    self.assertNotEqual(done.returncode, 0)
+                    self.assertRegex(done.stderr, f"{file}: line 1.* is not UTF-8 text")
+        self.assertEqual(self.out("ls", "/"), "")
+
     def test_a_program_gets_its_words_unchanged(self):
         words = ["[a,b]", "[]", "", "[ -f x ]", "ls", "--help"]
         printed = self.out("lock", "/l", "--", "printf", r"%s\n", *words)

@@ -6,9 +6,9 @@ from collections.abc import Callable
 
 import harness
 from harness import proxies
-from harness.reverse_proxies import DeadEnd, HaProxyWithDetours
+from harness.reverse_proxies import DeadEnd, HaProxy, HaProxyWithDetours
 
-UNREACHABLE = 69
+REFUSED, UNREACHABLE = 1, 69
 FOR_EVER = f"--timeout={harness.BEYOND_DEADLINE_S}s"
 
 
@@ -82,6 +82,29 @@ class BehindProxy(harness.TestCase):
                           "lock", "/l", "--session-timeout=120s", "--", "true")
         shown = self.pandod.pando("lock", "/l", "--show", "-o", "json").stdout
         self.assertIsNone(json.loads(shown)["holder"])
+
+    def lose_place_unwatched(self, command: str) -> subprocess.Popen:
+        """Starts a job that runs until its input ends, and deletes its place while no watch has a
+        route."""
+        watches, direct = self.front(self.pandod.ports[0]), [self.pandod.endpoint]
+        proxy = HaProxy(self.folder, pipelines=direct, watches=[watches.endpoint], others=direct)
+        self.addCleanup(proxy.close)
+        job, lines = self.start(proxy.endpoint, command, "/l", "--", "sh", "-c", "echo runs; cat")
+        self.assertIn("runs", lines.next())
+        watches.redirect(self.dead_end().port)
+        watches.cut()
+        self.pandod.pando("rm", "-r", "/l")
+        return job
+
+    def test_job_is_stopped_if_its_place_goes_while_no_watch_has_a_route(self) -> None:
+        for command in "lock", "elect":
+            self.assertEqual(self.lose_place_unwatched(command).wait(harness.DEADLINE_S), REFUSED)
+
+    def test_job_that_ends_without_its_place_fails(self) -> None:
+        for command in "lock", "elect":
+            job = self.lose_place_unwatched(command)
+            job.stdin.close()
+            self.assertEqual(job.wait(harness.DEADLINE_S), REFUSED)
 
     def test_no_command_waits_for_ever_for_a_call_that_hangs(self) -> None:
         endpoint = self.failing_once(DeadEnd.SILENCE,

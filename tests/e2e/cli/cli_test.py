@@ -192,7 +192,9 @@ class Trees(CliTest):
         shown = json.loads(self.out("ls", "-o", "json", "/a"))
         self.assertIsNone(shown[1]["stat"])
         self.assertEqual(list(shown[0]["stat"]), STAT)
-        self.assertEqual(self.out("ls", "-l", "/a").splitlines()[2].split(), ["-"] * 5 + ["z"])
+        table = self.pandod.pando("ls", "-l", "/a", check=False)
+        self.assertEqual((table.returncode, table.stdout.splitlines()[2].split()),
+                         (1, ["-"] * 5 + ["z"]))
 
     def test_ls_lists_several_pages(self):
         lines = "".join(f"create /many/n{i:04}\n" for i in range(2500))

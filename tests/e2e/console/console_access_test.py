@@ -62,6 +62,8 @@ class Access(harness.TestCase):
         self.assertEqual(schemes(sharing), ["world", "ip", "x509"])
         self.assertEqual(sharing.get(NODES + "/local"), b"x")
         self.assertEqual(sharing.get("/v1/status")["leader_id"], 1)
+        rooted = self.console("--share-identity", f"--endpoints={self.pandod.endpoint}/local")
+        self.assertEqual(rooted.get(NODES + "/"), b"x")
 
     def test_it_does_not_start_with_wrong_flags(self):
         taken = self.pandod.endpoint

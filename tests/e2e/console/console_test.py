@@ -98,6 +98,23 @@ class Api(harness.TestCase):
         self.assertEqual(self.get(node, {"If-None-Match": '"0"'}), b"new")
         self.assertIn("revision", self.ok("PUT", node, "", {"If-Match": read.headers["ETag"]}).json)
 
+    def test_the_etag_of_a_view_changes_with_the_stat_and_still_serves_a_write(self):
+        node = NODES + "/viewed"
+        self.ok("PUT", node, "a")
+        seen = []
+        for change in (("PUT", node + "/child"),
+                       ("PUT", node + "?acl", {"acl": ["world:anyone:cdrwa"]}),
+                       ("DELETE", node + "/child")):
+            seen.append([self.ok("GET", node + view).headers["ETag"]
+                         for view in ("?stat", "?json", "?acl")])
+            self.ok(*change)
+        for tags in zip(*seen, strict=True):
+            self.assertEqual(len(set(tags)), len(seen), tags)
+        first = {"If-Match": seen[0][1]}
+        self.assertEqual(self.call("GET", node + "?json", headers=first).status, 412)
+        self.ok("PUT", node, "b", first)
+        self.assertEqual(self.call("PUT", node, "c", first).status, 412)
+
     def test_a_name_may_have_any_characters(self):
         name = "a b+c%d?e#f&<é>\"'"
         url = NODES + "/names/" + urllib.parse.quote(name, safe="+")

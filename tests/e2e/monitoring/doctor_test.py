@@ -21,6 +21,13 @@ SOON = "--timeout=1s"
 
 
 class Ensembles(DoctorCase):
+    def test_a_member_that_is_upgraded_already(self):
+        ensemble = self.ensemble()
+        ensemble.servers[3].pandod = str(harness.BIN / "pandod_next")
+        report = self.expect({"versions-differ": []}, ensemble.start(), "versions,settings")
+        self.assertRegex(report.text("versions-differ"), "on servers 1, 2.*on server 3")
+        self.assertEqual(report["unchecked"], [])
+
     @harness.smoke
     def test_from_healthy_to_leaderless(self):
         ensemble = self.ensemble().start()

@@ -201,7 +201,8 @@ class History(OneServer):
         created = self.write("Create", "/ann/x", b"secret")
         self.assert_refused("PERMISSION_DENIED", "history", "/ann/x", user=BOB)
         self.assert_refused("PERMISSION_DENIED", "get", "/ann/x", "--revision", created, user=BOB)
-        self.assertNotIn("/ann/x", [entry["path"] for entry in self.history("-r", "/", user=BOB)])
+        partial = self.pando("history", "-r", "/", user=BOB, check=False)
+        self.assertEqual((partial.returncode, "/ann/x" in partial.stdout), (REFUSED, False))
         rooted = f"--endpoints={self.pandod.endpoint}/ann"
         self.assertEqual([entry["path"] for entry in self.history("-r", "/", rooted)], ["/", "/x"])
         self.assertEqual(self.pando("get", "/x", "--revision", created, rooted).stdout, "secret")

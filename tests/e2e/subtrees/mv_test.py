@@ -226,7 +226,7 @@ class Moves(UndoCase):
         self.assertEqual(self.contents(*ANN), before)
         self.assertEqual((self.exists(self.new), self.quotas()), (False, [self.top]))
 
-    def test_as_much_is_atomic_as_in_release_0_3_0(self):
+    def test_the_largest_atomic_move(self):
         lines = [f"create /p/{index:04} {'x' * 180}\n" for index in range(4095)]
         self.out("txn", "-", input="".join(["create /p\n", *lines]))
         self.out("mv", "/p", "/q", "--atomic")

@@ -42,7 +42,7 @@ export function askToDelete(path, node, refresh) {
       if (!hasGrown && error.reason !== "NOT_EMPTY") throw error;
       const now = await get("nodes", path, { stat: "" });
       // The question stays about the node that the user has seen, and not about one in its place.
-      asked = question(path, now.etag === node.etag ? now : node);
+      asked = question(path, now.stat.modify_revision === node.stat.modify_revision ? now : node);
       fill(shown, asked.fields);
       if (!hasGrown) throw error;
       throw apiError(error.reason, `${error.message}; confirm again to delete the new nodes too`);

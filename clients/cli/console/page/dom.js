@@ -93,7 +93,7 @@ const ADVICE = {
     "Sign in as a user who has this permission. A wrong password gets this error, too.",
   ],
   UNAUTHENTICATED: ["Not signed in", "Sign in with valid credentials."],
-  UNIMPLEMENTED: ["Not supported by the server"],
+  UNIMPLEMENTED: ["Not available"],
   NO_SERVER: ["No server answers"],
   NO_LEADER: ["The ensemble has no leader"],
   NO_CONSOLE: ["The console does not answer"],

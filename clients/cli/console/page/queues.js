@@ -97,7 +97,7 @@ async function pandoQueue(path) {
     holds: i < holders.length,
     readAt: queue.revision,
   }));
-  return { places, total: Math.max(queue.holders_count, holders.length) + queue.waiting_count };
+  return { places, total: queue.holders_count + queue.waiting_count };
 }
 
 // The read/write locks of Curator and kazoo have the mode in the names of their nodes.

@@ -24,8 +24,7 @@ export function coalesced(work, pauseMs) {
 }
 
 // Errors that will not pass. Each further try would be a line in the servers' audit logs.
-export const isFinal = (error) =>
-  ["PERMISSION_DENIED", "UNAUTHENTICATED", "UNIMPLEMENTED"].includes(error.reason);
+export const isFinal = (error) => ["PERMISSION_DENIED", "UNAUTHENTICATED"].includes(error.reason);
 
 // Runs `work` now, and again while the page is visible, until `signal` aborts or an error is final.
 export async function repeat(signal, work, everyMs) {
