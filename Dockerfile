@@ -31,6 +31,9 @@ RUN case $BINARIES in \
     prebuilt) mv build/image /out ;; \
     *) echo "BINARIES must be compiled or prebuilt" >&2 && false ;; \
   esac
+RUN [ "$GRPC" = system ] || ls /out/lib/pando | grep -q libgrpc || { \
+    echo "The programs in build/image use Debian's gRPC, whose known vulnerabilities SECURITY.md lists." \
+      "Build them with scripts/build-shipped, or accept that with --build-arg GRPC=system." >&2 && false; }
 # The folder may also have just the two programs of the preset `release`. They need the C++ library of GCC 16.
 RUN if [ -e /out/pandod ]; then \
     mkdir -p /out/bin && mv /out/pandod /out/pando /out/bin/ && \

@@ -28,7 +28,7 @@ jobs:
         with:
           init-shell: none
       - run: scripts/install-toolchain
-      - run: GRPC=pinned make package
+      - run: make package
       - run: scripts/deploy-tools helm && build/tools/helm package helm/pando -d build/package
       # The images get the programs of the packages. An archive keeps their permissions.
       - run: tar -cf build/shipped.tar -C build/shipped .
