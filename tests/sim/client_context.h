@@ -37,7 +37,7 @@ struct ClientContext {
 inline void CheckRenewal(const SimServer& server, base::Instant sent) {
   const raft::Raft& raft = server.replica().raft();
   const machine::Machine& machine = server.replica().machine();
-  if (raft.role() != raft::Role::kLeader || machine.version() < model::kLeaseGraceVersion) return;
+  if (raft.role() != raft::Role::kLeader) return;
   if (raft.HasQuorumWithin(std::chrono::milliseconds(machine.lease_grace_ms()), sent)) return;
   FailInvariant("a leader has renewed a session after the grace that is in the log");
 }

@@ -14,8 +14,6 @@ class ClockStepTest : public EnsembleTest {
  protected:
   static constexpr int64_t kDayMs = 86'400'000;
 
-  ClockStepTest() { options_.machine_version_max = model::SetClockOffset::kMachineVersion; }
-
   void Step(uint64_t id, int64_t ms) { servers_.at(id)->MoveWallClock(milliseconds(ms)); }
   // Returns the node's ctime.
   int64_t Create(const std::string& path, int64_t ttl_ms = 0) {
@@ -72,15 +70,6 @@ TEST_F(ClockStepTest, NewLeaderWithWrongClockKeepsTtls) {
   ASSERT_TRUE(Administer(leader_, io::TransferLeadership{ServerId(follower_)})->ok());
   ExpectDeletedOnTime("/ttl");
   EXPECT_EQ(DaysAfter(begin), 2);
-}
-
-TEST_F(ClockStepTest, EnsembleWithOldMembersIgnoresSteps) {
-  options_.machine_version_max = 1;
-  StartThree();
-  const int64_t begin = Create("/ttl", 20'000);
-  Step(leader_, 2 * kDayMs);
-  EXPECT_EQ(DaysAfter(begin), 0);
-  ExpectDeletedOnTime("/ttl");
 }
 
 }  // namespace

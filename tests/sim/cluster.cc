@@ -18,6 +18,7 @@ constexpr base::Duration kLivenessPhase = seconds(60);
 constexpr uint64_t kHistoryTriesMax = 200'000;
 constexpr size_t kCallsMin = 300;
 constexpr size_t kFaultsMin = 10;
+constexpr model::ClusterId kConfiguredCluster{0xfeed'0000'0000'0002};
 // If the servers' timings differ, the slow ones have this many times the default election timeout.
 constexpr int kSlowTimingFactor = 4;
 
@@ -50,15 +51,16 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   if (seed % 5 == 0) common_.store.windows_per_tree_write = 4;
   common_.raft.tail_bytes_max = rng_.Between(1, 400) * 200;
   common_.raft.append_bytes_max = size_t{1} << rng_.Between(8, 20);
-  // In half of the runs, all servers begin with an older version and are upgraded one by one.
-  const uint32_t old_version = seed % 2 == 0 ? kFirstVersion : kPreviousVersion;
-  common_.machine_version_max = rng_.Chance(500) ? kNewVersion : old_version;
+  // Most ensembles are founded as `pando init` does it, and the others without --cluster-id.
+  common_.needs_bootstrap = seed % 4 != 3;
+  if (common_.needs_bootstrap) common_.cluster = kConfiguredCluster;
+  // In some runs, all servers begin with the last release's version and are upgraded one by one.
+  common_.machine_version_max = rng_.Chance(750) ? kNewVersion : kPreviousVersion;
   common_.self_repair = rng_.Chance(900);
   // In some runs every request is a job for the worker, in others those that touch several nodes.
   if (rng_.Chance(500)) common_.long_job_cost = rng_.Between(1, 3);
   common_.stall_timeout = milliseconds(rng_.Between(2'000, 10'000));
-  // An older version of the machine does not record what a new leader must wait for.
-  timings_differ_ = common_.machine_version_max == kNewVersion && rng_.Chance(500);
+  timings_differ_ = rng_.Chance(300);
   if (timings_differ_) common_.stall_timeout += kSlowTimingFactor * common_.raft.election_max;
   voter_crash_chance_ = rng_.Chance(300) ? rng_.Between(20, 200) : 0;
   for (uint64_t& weight : weights_) weight = rng_.Chance(700) ? rng_.Between(1, 10) : 0;
@@ -81,6 +83,17 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   const uint64_t size = rng_.Between(1, 5);
   for (uint64_t id = 1; id <= size; ++id) initial_.emplace_back(id);
   for (uint64_t id = 1; id <= size; ++id) AddServer(Joins::kNo);
+  if (common_.needs_bootstrap) Bootstrap();
+}
+
+void Cluster::Bootstrap() {
+  if (is_founded_) return;
+  io::RequestBatch batch;
+  batch.sink = operator_;  // It ignores the reply, whose tag it does not know.
+  batch.requests.push_back(
+      {.tag = UINT64_MAX, .deadline = schedule_.now() + seconds(2), .body = io::Bootstrap{}});
+  Pick()->Post(std::move(batch));
+  schedule_.After(seconds(2), [this] { Bootstrap(); });
 }
 
 void Cluster::Trace(const std::string& line) {
@@ -214,7 +227,7 @@ void Cluster::Check() {
       CheckRepairs(replica.raft());
       totals_.terms = std::max(totals_.terms, replica.raft().term().value());
     }
-    version_ = std::max(version_, replica.machine().version());
+    is_founded_ = is_founded_ || replica.machine().cluster();
     if (server.repairing) {
       const model::Member* self = replica.machine().membership().Find(id);
       server.repairing =

@@ -15,10 +15,6 @@ using std::chrono::seconds;
 
 // --- Faults -------------------------------------------------------------------------------------
 
-bool Cluster::RepairsItself() const {
-  return common_.self_repair && version_ >= model::kSelfRepairVersion;
-}
-
 // Returns how many members may lose their data at once, so that a majority keeps its data.
 size_t Cluster::MembersToLose() {
   if (!CanLoseMember()) return 0;
@@ -28,7 +24,7 @@ size_t Cluster::MembersToLose() {
     return one.second.removed ||
            (server.running() && server.replica().machine().membership() == leader.membership());
   });
-  return settled && RepairsItself() ? (Voters() - 1) / 2 : 1;
+  return settled && common_.self_repair ? (Voters() - 1) / 2 : 1;
 }
 
 bool Cluster::DamageSome(Fault fault, base::Duration leader_down) {
@@ -69,7 +65,7 @@ bool Cluster::Damage(Server& server, Fault fault) {
   } else {
     damaged = one->DamageLog(SimServer::Entries::kNeeded) || one->DeleteLog();
   }
-  server.damaged |= damaged && !RepairsItself();
+  server.damaged |= damaged && !common_.self_repair;
   one->Start();
   if (damaged && fault == Fault::kLogRot && one->running() && one->storage() == before) {
     FailInvariant("damage was not found");
@@ -172,7 +168,7 @@ bool Cluster::StartImpostor(model::ServerId id, base::Duration duration) {
 void Cluster::OnDataLost(model::ServerId id) {
   Trace(absl::StrCat("server ", id.value(), " has lost its data"));
   Server& server = servers_.at(id);
-  (RepairsItself() ? server.repairing : server.wiped) = true;
+  (common_.self_repair ? server.repairing : server.wiped) = true;
   server.owed = truth_.last();
   server.image.reset();
   server.rolled_back_in = 0;
@@ -218,7 +214,7 @@ void Cluster::CheckRepairs(const raft::Raft& leader) {
 // Servers that have all set their data aside must wait for an operator, and not serve an empty
 // tree.
 void Cluster::CheckNothingIsFoundedAnew() {
-  if (!RepairsItself() || !rng_.Chance(200)) return;
+  if (!common_.self_repair || !rng_.Chance(200)) return;
   ++totals_.faults[static_cast<size_t>(Fault::kAllDamaged)];
   for (auto& [id, server] : servers_) {
     if (server.server->running()) server.server->Kill();

@@ -219,7 +219,7 @@ void Cluster::Split(const std::set<model::ServerId>& side, bool one_way) {
 // --- The operator -------------------------------------------------------------------------------
 
 void Cluster::Join() {
-  const bool as_voter = version_ >= model::kSelfRepairVersion && rng_.Chance(400);
+  const bool as_voter = rng_.Chance(400);
   const model::ServerId id = AddServer(as_voter ? Joins::kAsVoter : Joins::kAsLearner).server->id();
   Trace(absl::StrCat("server ", id.value(), " joins"));
   // Some joiners remain learners.
@@ -231,8 +231,7 @@ void Cluster::RemoveMember(Server& server) {
   const model::ServerId id = server.server->id();
   server.leaving = true;
   operator_->Order(io::RemoveMember{id}, [this, id, &server](bool good) {
-    const uint32_t version = std::min(version_, server.server->machine_version_max());
-    if (good && version >= model::kSelfRepairVersion && rng_.Chance(300)) {
+    if (good && rng_.Chance(300)) {
       Trace(absl::StrCat("server ", id.value(), " is removed, and taken back"));
       const model::Member member{
           .id = id, .peer_address = absl::StrCat("sim:", id.value()), .becomes_voter = true};

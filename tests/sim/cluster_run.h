@@ -37,8 +37,7 @@ class Cluster {
  private:
   static constexpr size_t kServersMax = 9;
   // Versions of the machine's behaviour.
-  static constexpr uint32_t kFirstVersion = 1;
-  static constexpr uint32_t kPreviousVersion = model::kNamespacesVersion;
+  static constexpr uint32_t kPreviousVersion = model::kOldestServedVersion;
   static constexpr uint32_t kNewVersion = model::kNewestVersion;
 
   struct Server {
@@ -61,6 +60,8 @@ class Cluster {
   SimServerOptions ServerOptions(model::ServerId id);
   enum class Joins : uint8_t { kNo, kAsLearner, kAsVoter };
   Server& AddServer(Joins joins);
+  // Repeats `pando bootstrap` until the ensemble has been founded.
+  void Bootstrap();
   SimServer* Pick();
   SimServer* PickRunning();
   SimServer* Leader();
@@ -93,7 +94,6 @@ class Cluster {
   void Demote(model::ServerId id);
 
   // cluster_damage.cc
-  bool RepairsItself() const;
   size_t MembersToLose();
   bool DamageSome(Fault fault, base::Duration leader_down);
   bool Damage(Server& server, Fault fault);
@@ -132,7 +132,7 @@ class Cluster {
   std::unique_ptr<SimServer> clone_;
   // Processes with the id of a member and an empty disk. Only the last one may run.
   std::vector<std::unique_ptr<SimServer>> impostors_;
-  uint32_t version_ = 0;  // the newest version of the machine that any server has applied
+  bool is_founded_ = false;  // Some server has applied the cluster id.
   std::vector<model::ServerId> initial_;
   std::vector<std::shared_ptr<ClusterClient>> clients_;
   std::vector<std::unique_ptr<Watcher>> watchers_;

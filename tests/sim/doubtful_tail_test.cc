@@ -13,7 +13,6 @@ namespace {
 class DoubtfulTailTest : public EnsembleTest {
  protected:
   DoubtfulTailTest() {
-    options_.machine_version_max = model::kSelfRepairVersion;
     options_.store.interval = seconds(600);  // the tree must not reveal the loss
   }
 

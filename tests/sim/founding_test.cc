@@ -16,21 +16,13 @@ using testing::HasSubstr;
 
 class FoundingTest : public EnsembleTest {
  protected:
-  static constexpr model::ClusterId kId{0xfeed'0000'0000'0002};
-
-  FoundingTest() {
-    options_.machine_version_max = model::kNewestVersion;
-    options_.needs_bootstrap = true;
-    options_.cluster = kId;
-  }
-
   SimServer& ServerOf(uint64_t id) { return *servers_.at(id); }
   model::ClusterId ClusterOf(uint64_t id) { return ReplicaOf(id).machine().cluster(); }
   std::string NotServing(uint64_t id) { return ServerOf(id).gauges().not_serving; }
   model::Error Bootstrap(uint64_t id) { return Call(id, {.body = io::Bootstrap{}})->error; }
   void FoundThree() {
     Make(3);
-    StartAll();
+    StartAllWithoutBootstrap();
     ASSERT_TRUE(Bootstrap(1).ok());
     schedule_.RunFor(seconds(2));
   }
@@ -43,7 +35,7 @@ class FoundingTest : public EnsembleTest {
 
 TEST_F(FoundingTest, ServersWaitForTheCommandAndGetTheConfiguredId) {
   Make(3);
-  StartAll();
+  StartAllWithoutBootstrap();
   EXPECT_EQ(Leader(), 0u);
   EXPECT_THAT(NotServing(2), HasSubstr("`pando bootstrap`"));
   ASSERT_TRUE(Bootstrap(2).ok());
@@ -68,7 +60,7 @@ TEST_F(FoundingTest, AFailedCommandNamesTheMissingServerAndFoundsNothingLater) {
 TEST_F(FoundingTest, ServersWithDifferentIdsFoundNothing) {
   Make(3);
   ServerOf(3).SetCluster(model::ClusterId(7));
-  StartAll();
+  StartAllWithoutBootstrap();
   EXPECT_THAT(Bootstrap(1).detail,
               HasSubstr("server 3 cannot found an ensemble: it has the --cluster-id "
                         "0000000000000007, and server 1 has the --cluster-id feed000000000002"));
@@ -78,7 +70,7 @@ TEST_F(FoundingTest, ServersWithDifferentIdsFoundNothing) {
 TEST_F(FoundingTest, TwoRefusedCommandsDoNotAddUp) {
   Make(3);
   ServerOf(3).Configure({.initial = options_.initial});
-  StartAll();
+  StartAllWithoutBootstrap();
   schedule_.RunFor(seconds(1));
   EXPECT_THAT(Bootstrap(1).detail, HasSubstr("it has no id in --cluster-id"));
   EXPECT_THAT(Bootstrap(2).detail, HasSubstr("it has no id in --cluster-id"));
@@ -115,8 +107,7 @@ TEST_F(FoundingTest, DataOfAnotherEnsembleIsRefusedAtTheStart) {
 }
 
 TEST_F(FoundingTest, WithoutAnIdAServerThatKnowsOfItsEnsembleFoundsNoOther) {
-  options_.needs_bootstrap = false;
-  options_.cluster = {};
+  OmitClusterId();
   StartThree();
   ServerOf(2).Kill();
   WipeAndStart(1);

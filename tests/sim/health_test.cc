@@ -13,8 +13,6 @@ using model::Health;
 
 class HealthTest : public EnsembleTest {
  protected:
-  HealthTest() { options_.machine_version_max = model::kSelfRepairVersion; }
-
   replica::Gauges GaugesOf(uint64_t id) { return servers_.at(id)->gauges(); }
   // The row of `member` in the status that server `asked` returns.
   model::EnsembleStatus::Member RowOf(uint64_t member, uint64_t asked) {

@@ -14,7 +14,7 @@ namespace {
 
 class HeldUpgradeTest : public EnsembleTest {
  protected:
-  static constexpr uint32_t kOld = model::kImplicitParentsVersion;
+  static constexpr uint32_t kOld = model::kOldestServedVersion;
   static constexpr uint32_t kNew = model::kNewestVersion;
   enum class Flag : uint8_t { kNone, kHold };
 
@@ -54,7 +54,7 @@ TEST_F(HeldUpgradeTest, OneMemberHoldsWhoeverLeadsAndAlsoWhileItIsDown) {
   EXPECT_EQ(Version(), kOld);
 }
 
-// A release that knows no holds trusts the membership, even about its own binary.
+// A leader trusts the membership, even about its own binary.
 TEST_F(HeldUpgradeTest, TheMembershipShowsNoNewerVersionOfAnyMember) {
   StartThree();
   for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kNone);
@@ -85,28 +85,19 @@ TEST_F(HeldUpgradeTest, AllServersCanGoBackAtOnce) {
 TEST_F(HeldUpgradeTest, AFollowerDeclaresItFinalAndTheNextOneIsHeldAgain) {
   StartThree();
   RestartAll(kNew, Flag::kHold);
-  const model::Create long_path{.path = "/" + std::string(5'000, 'x')};
-  EXPECT_THAT(Submit(1, long_path).detail, testing::EndsWith("`pando finalize-upgrade`"));
+  EXPECT_EQ(Version(), kOld);
   const uint64_t follower = Leader() % 3 + 1;
   EXPECT_TRUE(Finalize(follower).ok());
-  EXPECT_TRUE(Submit(follower, long_path).ok());
+  EXPECT_EQ(Version(), kNew);
   RestartAll(kNew + 1, Flag::kHold);
   EXPECT_EQ(Version(), kNew);
-}
-
-TEST_F(HeldUpgradeTest, ARefusedChangeOfTheMembersNamesTheCommand) {
-  options_.machine_version_max = model::kNamespacesVersion;
-  StartThree();
-  RestartAll(kNew, Flag::kHold);
-  const io::AddMember add{{.id = ServerId(4), .peer_address = "fourth:1", .becomes_voter = true}};
-  EXPECT_THAT(Administer(1, add)->error.detail, testing::HasSubstr("`pando finalize-upgrade`"));
 }
 
 TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsOld) {
   StartThree();
   for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
   for (const uint64_t id : {1U, 3U}) {
-    EXPECT_THAT(Finalize(id).detail, testing::HasSubstr("member 3 supports only version 7"));
+    EXPECT_THAT(Finalize(id).detail, testing::HasSubstr("member 3 supports only version 14"));
   }
   EXPECT_EQ(Version(), kOld);
 }
@@ -166,7 +157,7 @@ TEST_F(HeldUpgradeTest, ANewEnsembleBeginsWithTheNewestVersion) {
 TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeover) {
   options_.machine_version_max = model::kMoveVersion;
   StartThree();
-  servers_.at(3)->Kill();
+  for (const auto& [id, server] : servers_) server->Kill();
   for (const uint64_t id : {1U, 2U}) Restart(id, kOld, Flag::kNone);
   schedule_.RunFor(seconds(30));
   ASSERT_EQ(ReplicaOf(Leader()).raft().membership().members.at(0).version_max, kOld);
@@ -180,8 +171,100 @@ TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeo
 TEST_F(HeldUpgradeTest, TheFirstVersionOfATakeoverIsNotHeld) {
   options_.machine_version_max = model::kMoveVersion;
   StartThree();
+  for (const auto& [id, server] : servers_) server->Kill();
   RestartAll(kNew, Flag::kHold);
+  schedule_.RunFor(seconds(3));
   EXPECT_EQ(Version(), kNew);
+}
+
+// --- The floor (replica/members/version_floor.h) ----------------------------------------------
+
+class VersionFloorTest : public HeldUpgradeTest {
+ protected:
+  static constexpr uint32_t kBelowFloor = model::kOwnedTopNodeVersion;
+
+  VersionFloorTest() { options_.machine_version_max = kBelowFloor; }
+
+  std::string StopReason(uint64_t id) { return servers_.at(id)->stop_reason(); }
+  void KillAll() {
+    for (const auto& [id, server] : servers_) server->Kill();
+  }
+  // Leaves three servers of release 0.6.0 that hold the ensemble below the floor. The simulated
+  // servers have today's code, so only their options make them behave like that release.
+  void HoldBelowFloor() {
+    StartThree();
+    KillAll();
+    for (const auto& [id, server] : servers_) server->SetVersionFloor(kBelowFloor);
+    RestartAll(kOld, Flag::kHold);
+    ASSERT_EQ(Version(), kBelowFloor);
+  }
+  void Upgrade(uint64_t id) {
+    servers_.at(id)->SetVersionFloor(kOld);
+    Restart(id, kNew, Flag::kHold);
+  }
+};
+
+TEST_F(VersionFloorTest, OldDataIsRaisedBeforeItIsServedEvenWithAMemberDown) {
+  StartThree();
+  ASSERT_TRUE(Write(1, "old")->ok());
+  KillAll();
+  for (const uint64_t id : {1U, 2U}) {
+    servers_.at(id)->SetMachineVersion(kNew);
+    servers_.at(id)->SetHoldsUpgrades(true);
+    Start(id);
+  }
+  const auto early = Ask(1, {.body = model::Command{.body = model::CreateNamespace{"/shop"}}});
+  while (!*early || !servers_.at(2)->gauges().not_serving.empty()) {
+    ASSERT_TRUE(schedule_.Step(schedule_.now() + seconds(5)));
+    const replica::Gauges gauges = servers_.at(2)->gauges();
+    ASSERT_TRUE(!gauges.not_serving.empty() || gauges.machine_version == kOld);
+  }
+  EXPECT_TRUE((*early)->ok());
+  const Reply root = *Call(2, {.body = model::Query{.body = model::Get{"/"}}});
+  EXPECT_EQ(std::get<model::OperationResult>(root.result).data, "old");
+
+  Restart(3, kBelowFloor, Flag::kNone);
+  EXPECT_THAT(StopReason(3), testing::HasSubstr("runs a release before 0.6.0: upgrade it"));
+  EXPECT_EQ(StopReason(1) + StopReason(2), "");
+}
+
+TEST_F(VersionFloorTest, ANewServerStopsBesideAnOldReleaseWhichCanGoOn) {
+  StartThree();
+  for (const uint64_t id : {follower_, leader_}) {
+    Restart(id, kNew, Flag::kNone);
+    EXPECT_THAT(StopReason(id), testing::HasSubstr("First upgrade all servers to 0.6.0"));
+    Restart(id, kBelowFloor, Flag::kNone);
+    EXPECT_TRUE(Write(id, "a")->ok());
+    EXPECT_EQ(Version(), kBelowFloor);
+  }
+}
+
+TEST_F(VersionFloorTest, ANewServerStopsUntilTheUpgradeToTheLastReleaseIsFinal) {
+  HoldBelowFloor();
+  Upgrade(1);
+  EXPECT_THAT(StopReason(1), testing::HasSubstr("the upgrade to it is not final"));
+  EXPECT_EQ(Version(), kBelowFloor);
+
+  servers_.at(1)->SetVersionFloor(kBelowFloor);
+  Restart(1, kOld, Flag::kHold);
+  ASSERT_TRUE(Finalize(2).ok());
+  Upgrade(1);  // Its stored tree does not have the new version yet.
+  EXPECT_TRUE(Write(1, "a")->ok());
+  EXPECT_EQ(Version(), kOld);
+}
+
+TEST_F(VersionFloorTest, ANewLeaderDoesNotEndTheHoldOfTheLastRelease) {
+  HoldBelowFloor();
+  for (int round = 0; round < 10; ++round) {
+    KillAll();
+    for (const uint64_t id : {2U, 3U}) Start(id);
+    Upgrade(1);
+    schedule_.RunFor(seconds(3));
+    ASSERT_FALSE(servers_.at(1)->running());
+    ASSERT_EQ(Version(), kBelowFloor);
+    servers_.at(1)->SetVersionFloor(kBelowFloor);
+    Restart(1, kOld, Flag::kHold);
+  }
 }
 
 }  // namespace

@@ -62,10 +62,6 @@ SimServer* LockClient::ServerForCall() const {
 
 void LockClient::OpenSession() {
   server_ = context_->pick();
-  if (habits_.recipe &&
-      (!server_->running() || server_->replica().machine().version() < model::kStandInsVersion)) {
-    return Plan(RetryPause(), &LockClient::OpenSession);
-  }
   const int64_t timeout_ms = habits_.session_timeout / std::chrono::milliseconds(1);
   const auto on_reply = [this, sent = context_->schedule->now()](const model::Reply& reply) {
     if (!reply.ok()) return Plan(RetryPause(), &LockClient::OpenSession);
@@ -150,12 +146,12 @@ void LockClient::TryLock() {
     self->Hold(done.place.path, done.place.token);
   };
   SimServer* const server = ServerForCall();
-  if (claim_.id && MayRecordRelease() && !stranded_attempt_ && rng_.Chance(300)) {
+  if (claim_.id && !stranded_attempt_ && rng_.Chance(300)) {
     stranded_attempt_ = std::make_shared<LockCall>(context_, server, claim_, [](const auto&) {});
     return stranded_attempt_->MarkReleased();
   }
-  // Only a stranded attempt of a claim is late, because earlier versions of the machine would give
-  // it a place that nobody gives up again.
+  // Only a stranded attempt of a claim is late. Unless its release is recorded, a late attempt would
+  // get a place that nobody gives up again.
   context_->schedule->After(
       habits_.uses_claims ? base::Duration(0) : on_its_way,
       [context = context_, server, claim = claim_, on_done, timeout, wait,
@@ -164,11 +160,6 @@ void LockClient::TryLock() {
         if (!keeps_place) return call->Start(timeout, wait);
         call->StartKeepingPlace(timeout, wait < timeout ? std::optional(wait) : std::nullopt);
       });
-}
-
-bool LockClient::MayRecordRelease() const {
-  return server_->running() &&
-         server_->replica().machine().version() >= model::kReleasedClaimVersion;
 }
 
 void LockClient::Hold(std::string node, model::Revision token) {
@@ -184,7 +175,7 @@ void LockClient::Hold(std::string node, model::Revision token) {
 // would give the claim a place that nobody gives up again. Either the Unlock keeps it out, by
 // recording the claim, or Attach voids its pending join.
 void LockClient::Release() {
-  records_release_ = stranded_attempt_ || (claim_.id && MayRecordRelease() && rng_.Chance(500));
+  records_release_ = stranded_attempt_ || (claim_.id && rng_.Chance(500));
   if (records_release_) return Unlock();
   if (!claim_.id || attempts_in_doubt_ == 0) {
     return token_ && (habits_.recipe || deletes_queue_) ? DeleteNode() : Unlock();

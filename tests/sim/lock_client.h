@@ -77,8 +77,6 @@ class LockClient : public io::ReplySink, public std::enable_shared_from_this<Loc
   void Acquire();
   void TryLock();
   void Hold(std::string node, model::Revision token);
-  // Returns true if the ensemble knows Command::released_claim.
-  bool MayRecordRelease() const;
   void Release();
   void Unlock();
   void Contend();

@@ -104,13 +104,12 @@ TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
 // The server may not have the entry yet that raised the version, or not on disk. The version is
 // never lowered again.
 TEST_F(MembersTest, OutdatedBinaryStops) {
-  options_.machine_version_max = 3;
   StartThree();
-  options_.machine_version_max = 1;
+  options_.machine_version_max = model::kNewestVersion - 1;
   MakeJoiner(4);
   Start(4);
   schedule_.RunFor(seconds(5));
-  EXPECT_NE(servers_.at(4)->stop_reason().find("TOO_OLD: the ensemble runs version 3"),
+  EXPECT_NE(servers_.at(4)->stop_reason().find("TOO_OLD: the ensemble runs version"),
             std::string::npos)
       << servers_.at(4)->stop_reason();
 }
@@ -133,13 +132,13 @@ TEST_F(MembersTest, IgnoresRefusalFromNonMember) {
 TEST_F(MembersTest, DuplicateIdDoesNotReplaceMemberChannel) {
   StartThree();
   const model::Term term = ReplicaOf(leader_).raft().term();
-  servers_.at(follower_)->Post(
-      io::PeerOpened{.channel = io::ChannelId(1'000'000),
-                     .hello = {.id = ServerId(leader_),
-                               .storage = model::StorageId(4711),
-                               .start = model::StartCount(1),
-                               .joins = true,
-                               .self = {.id = ServerId(leader_), .version_max = 1}}});
+  servers_.at(follower_)->Post(io::PeerOpened{
+      .channel = io::ChannelId(1'000'000),
+      .hello = {.id = ServerId(leader_),
+                .storage = model::StorageId(4711),
+                .start = model::StartCount(1),
+                .joins = true,
+                .self = {.id = ServerId(leader_), .version_max = model::kNewestVersion}}});
   schedule_.RunFor(seconds(5));
   EXPECT_EQ(ReplicaOf(follower_).raft().leader(), ServerId(leader_));
   EXPECT_EQ(ReplicaOf(leader_).raft().role(), raft::Role::kLeader);

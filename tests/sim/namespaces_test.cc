@@ -34,10 +34,7 @@ struct WatchRecorder : WatchReceiver {
 
 class NamespacesTest : public EnsembleTest {
  protected:
-  NamespacesTest() {
-    options_.machine_version_max = model::kNamespacesVersion;
-    options_.disk_delay_max = milliseconds(1);
-  }
+  NamespacesTest() { options_.disk_delay_max = milliseconds(1); }
 
   void StartOne() {
     Make(1);
@@ -107,29 +104,6 @@ class NamespacesTest : public EnsembleTest {
   model::StreamId last_stream_;
   model::LaneId last_lane_;
 };
-
-TEST_F(NamespacesTest, NothingNewIsLoggedUntilTheUpgradeIsComplete) {
-  options_.machine_version_max = model::kZooKeeperParityVersion;
-  StartOne();
-  const model::SessionId session = Opened();
-  const model::Revision before = Applied();
-  EXPECT_EQ(ReasonOf(Command(model::IdentifySession{}, session)), Reason::kOk);
-  EXPECT_EQ(ReasonOf(Command(model::CreateNamespace{"/a"})), Reason::kInvalidArgument);
-  EXPECT_EQ(ReasonOf(Command(model::OpenSession{5'000, kToken, {}, "", "/a"})),
-            Reason::kInvalidArgument);
-  EXPECT_EQ(Applied(), before);
-  EXPECT_FALSE(servers_.at(1)->namespaces().Supports(model::kNamespacesVersion));
-
-  servers_.at(1)->Kill();
-  servers_.at(1)->SetMachineVersion(model::kNamespacesVersion);
-  Start(1);
-  schedule_.RunFor(seconds(5));
-  EXPECT_TRUE(servers_.at(1)->namespaces().Supports(model::kNamespacesVersion));
-  Create("/a");
-  io::SharedNamespaces::View view(&servers_.at(1)->namespaces());
-  EXPECT_TRUE(view.Refresh());
-  EXPECT_EQ(view.get().At("/a")->members.size(), 1u);
-}
 
 TEST_F(NamespacesTest, ReadsAndWatchesJoinOnceUpToTheLimit) {
   StartOne();

@@ -148,7 +148,6 @@ TEST_F(OrdersTest, ServerThatIsAskedToRemoveItselfAnswers) {
 }
 
 TEST_F(OrdersTest, LeaderCanBecomeALearnerAndAVoterAgain) {
-  options_.machine_version_max = model::Listing::kMachineVersion;
   StartThree();
   io::ChangeMember change{.id = ServerId(leader_), .role = io::ChangeMember::Role::kLearner};
   ASSERT_TRUE(Administer(leader_, change)->ok());

@@ -75,7 +75,6 @@ class Overload : public io::ReplySink, public std::enable_shared_from_this<Overl
   void StartServers() {
     SimServerOptions options{.initial = {},
                              .network = &network_,
-                             .machine_version_max = model::kNamespacesVersion,
                              .unstored_bytes_max = rng_.Between(400'000, 1'600'000)};
     options.raft.uncommitted_bytes_max = kUncommittedBytesMax;
     options.store.interval = milliseconds(rng_.Between(100, 500));

@@ -17,8 +17,6 @@ using testing::HasSubstr;
 
 class RepairTest : public EnsembleTest {
  protected:
-  RepairTest() { options_.machine_version_max = model::kSelfRepairVersion; }
-
   SimServer& ServerOf(uint64_t id) { return *servers_.at(id); }
   std::string NotServing(uint64_t id) { return ServerOf(id).gauges().not_serving; }
   const model::Member* RowOf(uint64_t id) {
@@ -187,21 +185,6 @@ TEST_F(RepairTest, WithTheFlagOffAWipedServerStops) {
   EXPECT_EQ(ReplicaOf(leader_).raft().membership(), members);
 }
 
-TEST_F(RepairTest, BeforeAllServersAreUpgradedItWaitsAndSaysWhy) {
-  options_.machine_version_max = model::kNamespacesVersion;
-  StartThree();
-  ServerOf(leader_).SetMachineVersion(model::kSelfRepairVersion);
-  ServerOf(leader_).Kill();
-  Start(leader_);
-  schedule_.RunFor(seconds(2));
-  ASSERT_TRUE(Administer(other_, io::TransferLeadership{ServerId(leader_)})->ok());
-  EXPECT_EQ(Administer(leader_, NewVoter(4))->error.reason, model::Reason::kInvalidArgument);
-  ServerOf(follower_).SetMachineVersion(model::kSelfRepairVersion);
-  WipeAndStart(follower_);
-  schedule_.RunFor(seconds(4));
-  EXPECT_TRUE(HasReported(follower_, "until all servers are upgraded"));
-}
-
 // The server that recognises the old copy has just restarted, and has not applied its log yet.
 class OldCopyAfterRestartTest : public RepairTest {
  protected:
@@ -225,21 +208,6 @@ TEST_F(OldCopyAfterRestartTest, ItRepairsItselfIfOnlyTheLogShowsTheVersion) {
   ASSERT_TRUE(ServerOf(follower_).running()) << ServerOf(follower_).stop_reason();
   ASSERT_TRUE(VotesWithItsDisk(follower_));
   EXPECT_EQ(std::get<model::OperationResult>(Read(follower_)->result).data, "4");
-}
-
-TEST_F(OldCopyAfterRestartTest, ItStopsIfTheUpgradeToThatVersionIsHeld) {
-  options_.machine_version_max = model::kNamespacesVersion;
-  StartThree();
-  for (const auto& [id, server] : servers_) {
-    server->SetMachineVersion(model::kNewestVersion);
-    server->SetHoldsUpgrades(true);
-    server->Kill();
-    Start(id);
-    schedule_.RunFor(seconds(3));
-  }
-  RestartWithAnOldCopy();
-  EXPECT_FALSE(ServerOf(follower_).running());
-  EXPECT_THAT(ServerOf(follower_).stop_reason(), HasSubstr("start it on the current one"));
 }
 
 TEST_F(RepairTest, RotInAppliedEntriesOfAMajorityStopsNothing) {

@@ -13,7 +13,6 @@ namespace {
 class RestoreTest : public EnsembleTest {
  protected:
   RestoreTest() {
-    options_.machine_version_max = model::kNewestVersion;
     context_.schedule = &schedule_;
     context_.pick = [this] { return servers_.at(rng_.Between(1, 3)).get(); };
   }

@@ -139,9 +139,9 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
     options.join_addresses.push_back(AddressOfHost(id));
   options.needs_bootstrap = options_.needs_bootstrap;
   options.cluster = options_.cluster;
-  options.self_repair = RepairsItself();
-  options.joins_as_voter =
-      options_.joins_as_voter && options_.machine_version_max >= model::kSelfRepairVersion;
+  options.self_repair = options_.self_repair;
+  options.joins_as_voter = options_.joins_as_voter;
+  options.version_floor = std::min(options_.version_floor, options_.machine_version_max);
   options.raft = options_.raft;
   options.raft.id = options_.id;
   options.value_bytes_max = options_.value_bytes_max;
@@ -183,10 +183,6 @@ replica::Observer SimServer::Observer(store::DataDir* dir) {
   return observer;
 }
 
-bool SimServer::RepairsItself() const {
-  return options_.self_repair && options_.machine_version_max >= model::kSelfRepairVersion;
-}
-
 SimLoader::Options SimServer::LoaderOptions() {
   wal::Options wal;
   wal.segment_bytes = options_.wal_segment_bytes;
@@ -207,7 +203,7 @@ void SimServer::LosePowerInRestart(uint64_t operations) {
   options.stops_before_loading = true;
   SimLoader loader(std::move(options));
   CHECK(!store::StartDataDir(disk_.get(), &loader,
-                             {RepairsItself(), std::exchange(restart_cause_, {}), Wall()})
+                             {options_.self_repair, std::exchange(restart_cause_, {}), Wall()})
              .ok());
   disk_ = disk_->Crash(&rng_);
 }
@@ -215,7 +211,7 @@ void SimServer::LosePowerInRestart(uint64_t operations) {
 std::optional<store::Started> SimServer::OpenDataDir(SimLoader::Loaded* loaded) {
   SimLoader loader(LoaderOptions());
   const absl::StatusOr<store::Started> started = store::StartDataDir(
-      disk_.get(), &loader, {RepairsItself(), std::exchange(restart_cause_, {}), Wall()});
+      disk_.get(), &loader, {options_.self_repair, std::exchange(restart_cause_, {}), Wall()});
   if (!started.ok()) {
     stop_reason_ = static_cast<std::string>(started.status().message());
     return std::nullopt;

@@ -28,6 +28,7 @@
 #include "model/change.h"
 #include "model/ids.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "raft/raft.h"
 #include "replica/replica.h"
 #include "sim/network.h"
@@ -48,9 +49,10 @@ struct SimServerOptions {
   bool needs_bootstrap = false;
   model::ClusterId cluster;
   Network* network = nullptr;  // null: an ensemble of one server
-  uint32_t machine_version_max = 1;
+  // A server with a version below model::kOldestServedVersion stands for a release before 0.6.0.
+  uint32_t machine_version_max = model::kNewestVersion;
+  uint32_t version_floor = model::kOldestServedVersion;  // at most `machine_version_max` counts
   bool holds_upgrades = false;
-  // Both have no effect on a binary before model::kSelfRepairVersion.
   bool self_repair = true;
   bool joins_as_voter = false;
   raft::Config raft;
@@ -162,6 +164,7 @@ class SimServer {
   void Pause(base::Duration duration) { paused_until_ = schedule_->now() + duration; }
 
   // Sets the highest machine version that the binary of the next start supports.
+  void SetVersionFloor(uint32_t version) { options_.version_floor = version; }
   void SetMachineVersion(uint32_t version_max) { options_.machine_version_max = version_max; }
   // Sets whether the next start has --hold-upgrades.
   void SetHoldsUpgrades(bool holds) { options_.holds_upgrades = holds; }
@@ -205,7 +208,6 @@ class SimServer {
   class Worker;
   struct Process;
 
-  bool RepairsItself() const;
   SimLoader::Options LoaderOptions();
   // Returns nullopt, and sets the stop reason, if the start is refused.
   std::optional<store::Started> OpenDataDir(SimLoader::Loaded* loaded);

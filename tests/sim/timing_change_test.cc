@@ -14,7 +14,6 @@ class TimingChangeTest : public EnsembleTest {
  protected:
   // Starts three servers with a long election timeout, and lowers that of the two followers.
   TimingChangeTest() {
-    options_.machine_version_max = model::kNewestVersion;
     options_.raft.election_min = seconds(3);
     options_.raft.election_max = seconds(6);
     StartThree();

@@ -40,13 +40,6 @@ TEST(SaslScheme, IsUnknownToEarlierVersionsOfTheStateMachine) {
   EXPECT_EQ(out, (model::Acl{{model::kRead, caller[0]}, {model::kRead, caller[1]}}));
 }
 
-TEST(SaslScheme, IsNeededByItsEntriesAndByAuthOfItsUsers) {
-  EXPECT_TRUE(NeedsSasl(ReadableBy(SaslUser("ann")), {}));
-  EXPECT_TRUE(NeedsSasl(ReadableBy({kAuthScheme, ""}), {SaslUser("ann")}));
-  EXPECT_FALSE(NeedsSasl(ReadableBy({kAuthScheme, ""}), {{kDigestScheme, "ann:x"}}));
-  EXPECT_FALSE(NeedsSasl(model::OpenAcl(), {SaslUser("ann")}));
-}
-
 TEST(SaslScheme, UserSuperMatchesEveryEntryOfTheSchemeAndNoOther) {
   const model::Acl acl = {{model::kRead, SaslUser("ann")}, {model::kWrite, {kX509Scheme, "CN=a"}}};
   EXPECT_TRUE(Allows(acl, model::kRead, {SaslUser("super")}));

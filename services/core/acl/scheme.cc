@@ -151,13 +151,6 @@ Error Resolve(const model::Acl& asked, const std::vector<model::Identity>& ident
   return {};
 }
 
-bool NeedsSasl(const model::Acl& asked, const std::vector<model::Identity>& identities) {
-  const bool caller = std::any_of(identities.begin(), identities.end(), IsSasl);
-  return std::any_of(asked.begin(), asked.end(), [caller](const model::AclEntry& entry) {
-    return IsSasl(entry.identity) || (caller && entry.identity.scheme == kAuthScheme);
-  });
-}
-
 void DropRepetitions(model::Acl* acl) {
   if (acl->size() <= 1) return;
   const std::vector<const model::AclEntry*> distinct = DistinctEntries(*acl);

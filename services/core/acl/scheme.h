@@ -44,9 +44,6 @@ bool IsAuthenticated(const model::Identity& identity);
 [[nodiscard]] model::Error Resolve(const model::Acl& asked,
                                    const std::vector<model::Identity>& identities, model::Acl* out);
 
-// Whether `asked` has an entry of the scheme sasl, itself or through auth.
-bool NeedsSasl(const model::Acl& asked, const std::vector<model::Identity>& identities);
-
 // Removes the entries that repeat an earlier one, and those beyond the point at which Resolve()
 // gives up. Does not change the result of Resolve().
 void DropRepetitions(model::Acl* acl);

@@ -21,7 +21,6 @@
 #include "model/limits.h"
 #include "model/memory.h"
 #include "model/path.h"
-#include "model/upgrade_hold.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
 
@@ -100,45 +99,9 @@ Error CheckCounts(const model::CommandBody& body) {
   return {};
 }
 
-// Refuses what an older member would not decode, or would answer without naming the upgrade.
-Error CheckFeatures(const model::Command& command, uint32_t version) {
-  const size_t operations_max = machine::TransactOperationsMax(version);
-  if (LongestBranch(command.body) > operations_max) {
-    return machine::NeedsUpgrade(
-        absl::StrCat("a transaction of more than ", operations_max, " operations"),
-        Reason::kTooLarge);
-  }
-  Error error;
-  ForEachPart(command.body, [&]<class T>(const T& part) {
-    if (!error.ok()) return;
-    const machine::Feature feature = Traits<T>::FeatureOf(part);
-    if (version < feature.version) {
-      error = machine::NeedsUpgrade(feature.name, feature.reason);
-    } else if constexpr (machine::IsOperation<T>) {
-      VisitField(part, Traits<T>::kAcl, [&](const model::Acl& acl) {
-        if (version < model::kZooKeeperParityVersion && acl::NeedsSasl(acl, command.identities)) {
-          error = machine::NeedsUpgrade("the scheme sasl", Reason::kInvalidAcl);
-        }
-      });
-    }
-  });
-  return error;
-}
-
 Error NoEnsembleYet() {
   return {.reason = Reason::kNoLeader,
           .detail = "the server does not know its ensemble yet: it has just started"};
-}
-
-Error CheckVersion(const model::Command& command, const machine::Machine& machine) {
-  Error error = CheckFeatures(command, machine.version());
-  if (error.ok()) return error;
-  // A new ensemble sets its version before its id, so without an id the version may yet rise.
-  if (!machine.cluster()) return NoEnsembleYet();
-  if (model::AnyHoldsUpgrades(machine.membership())) {
-    error.detail += ", and declare it final with `pando finalize-upgrade`";
-  }
-  return error;
 }
 
 // The ACLs of a command, as the nodes will have them: a short auth entry can stand for 16 KiB. An
@@ -150,7 +113,7 @@ class Acls {
   void Add(const model::Acl& asked, std::string_view path) {
     if (asked.empty() || !error_.ok() || asked == model::OpenAcl()) return;
     model::Acl acl;
-    Error invalid = acl::Resolve(asked, identities_, model::kZooKeeperParityVersion, &acl);
+    Error invalid = acl::Resolve(asked, identities_, model::kNewestVersion, &acl);
     const size_t bytes = acl::BytesOf(acl);
     bytes_ += bytes;
     if (acl.size() > model::kAclEntriesMax || bytes > model::kAclBytesMax) {
@@ -293,9 +256,6 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
   Admitted unwanted;
   if (admitted == nullptr) admitted = &unwanted;
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
-  if (!machine.Supports(model::kNewestVersion)) {
-    if (Error error = CheckVersion(command, machine); !error.ok()) return error;
-  }
   if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
     if (!machine.cluster()) return NoEnsembleYet();
     return {.reason = Reason::kInvalidArgument,
@@ -333,18 +293,12 @@ void DropRepeatedAclEntries(model::CommandBody* body) {
   });
 }
 
-void DropClient(model::CommandBody* body) {
+void ClampSessionTimeout(model::CommandBody* body) {
   if (auto* open = std::get_if<model::OpenSession>(body)) {
-    open->protocol = model::Protocol::kUnknown;
-    open->name.clear();
-  }
-}
-
-void ClampSessionTimeout(model::CommandBody* body, const machine::Machine& machine) {
-  if (auto* open = std::get_if<model::OpenSession>(body)) {
-    open->timeout_ms = machine::ClampSessionTimeout(open->timeout_ms, machine.version());
+    open->timeout_ms = machine::ClampSessionTimeout(open->timeout_ms, model::kNewestVersion);
   } else if (auto* reattach = std::get_if<model::ReattachSession>(body)) {
-    reattach->timeout_ms = machine::ClampSessionTimeout(reattach->timeout_ms, machine.version());
+    reattach->timeout_ms =
+        machine::ClampSessionTimeout(reattach->timeout_ms, model::kNewestVersion);
   }
 }
 

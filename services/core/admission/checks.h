@@ -54,7 +54,7 @@ bool IsAcceptedOnFullDisk(const model::CommandBody& body);
 // Keeps the repetitions in ACLs out of the log. Does not change what the command does.
 void DropRepeatedAclEntries(model::CommandBody* body);
 
-// Returns true for the commands that ClampSessionTimeout, DropClient or SessionLimits concern.
+// Returns true for the commands that ClampSessionTimeout or SessionLimits concern.
 inline bool IsAboutSession(const model::CommandBody& body) {
   return std::holds_alternative<model::OpenSession>(body) ||
          std::holds_alternative<model::IdentifySession>(body) ||
@@ -62,12 +62,8 @@ inline bool IsAboutSession(const model::CommandBody& body) {
          std::holds_alternative<model::ExpireSessions>(body);
 }
 
-// Removes what an OpenSession says about its client, which older members cannot decode. A root
-// stays, and Admit refuses it.
-void DropClient(model::CommandBody* body);
-
-// Changes the timeout that `body` asks for to the nearest one that the machine's version allows.
-void ClampSessionTimeout(model::CommandBody* body, const machine::Machine& machine);
+// Changes the timeout that `body` asks for to the nearest one that a session can have.
+void ClampSessionTimeout(model::CommandBody* body);
 
 // ZooKeeper's clients know only the low 32 bits of a version. Extends the versions that `body`
 // expects to 64 bits: to the value with these low bits that is nearest to the node's version in

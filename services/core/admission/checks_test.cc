@@ -21,7 +21,10 @@ using model::Reason;
 
 class AdmissionTest : public testing::Test {
  protected:
-  AdmissionTest() { Apply(model::Bootstrap{model::ClusterId(5)}); }
+  AdmissionTest() {
+    Apply(model::SetMachineVersion{model::kNewestVersion});
+    Apply(model::Bootstrap{model::ClusterId(5)});
+  }
 
   void Apply(model::CommandBody body) {
     model::Command command;
@@ -49,23 +52,7 @@ class AdmissionTest : public testing::Test {
   uint64_t revision_ = 0;
 };
 
-TEST_F(AdmissionTest, LargeNodesWaitForTheLastUpgrade) {
-  const auto admit = [this](model::CommandBody body) {
-    return Admit({.body = std::move(body)}, model::kValueBytesHardMax, machine_);
-  };
-  const model::Set large{.path = "/", .data = std::string(2 * model::kMiB + 1, 'd')};
-  const model::Create long_path{.path = "/" + std::string(4 * model::kKiB, 'p')};
-  Apply(model::SetMachineVersion{model::kLargeNodesVersion - 1});
-  EXPECT_EQ(admit(large).reason, Reason::kTooLarge);
-  EXPECT_EQ(admit(long_path).reason, Reason::kInvalidPath);
-  EXPECT_TRUE(admit(long_path).detail.ends_with("finish the upgrade"));
-  Apply(model::SetMachineVersion{model::kLargeNodesVersion});
-  EXPECT_TRUE(admit(large).ok());
-  EXPECT_TRUE(admit(long_path).ok());
-}
-
 TEST_F(AdmissionTest, LimitsThePathsOfMissingParents) {
-  Apply(model::SetMachineVersion{model::kLargeNodesVersion});
   const auto below_long_names = [](size_t count) {
     model::Transaction transaction = Deep(count, 201);
     for (model::Operation& operation : transaction.then_operations) {
@@ -78,26 +65,12 @@ TEST_F(AdmissionTest, LimitsThePathsOfMissingParents) {
 }
 
 TEST_F(AdmissionTest, AnOutsidersMissingParentsDoNotShowWhatExists) {
-  Apply(model::SetMachineVersion{model::kNamespacesVersion});
   Apply(model::CreateNamespace{"/shop"});
   Apply(model::SetNamespaceRole{"/shop", {{"sasl", "ann"}, model::NamespaceRole::kWrite}, true});
   model::Transaction probe = Deep(model::kRecursiveNodesMax / 100, 101);
   probe.then_operations.emplace_back(model::Create{.path = "/shop/x", .create_parents = true});
   EXPECT_EQ(ReasonFor(probe, {{"sasl", "ann"}}), Reason::kOk);
   EXPECT_EQ(ReasonFor(probe), Reason::kTooLarge);
-}
-
-TEST_F(AdmissionTest, KeepsFromTheLogWhatVersion5CannotDecode) {
-  const model::Delete try_remove{.path = "/a", .if_possible = true};
-  const model::Transaction check_stat{
-      .then_operations = {model::Check{"/a", {}, std::vector<int64_t>(model::Check::kStatFields)}}};
-  Apply(model::SetMachineVersion{model::kMoveVersion - 1});
-  EXPECT_EQ(ReasonFor(try_remove), Reason::kInvalidArgument);
-  EXPECT_EQ(ReasonFor(check_stat), Reason::kInvalidArgument);
-  EXPECT_EQ(ReasonFor(model::FinalizeMove{}), Reason::kInvalidArgument);
-  Apply(model::SetMachineVersion{model::kMoveVersion});
-  EXPECT_EQ(ReasonFor(try_remove), Reason::kOk);
-  EXPECT_EQ(ReasonFor(check_stat), Reason::kOk);
 }
 
 TEST_F(AdmissionTest, RejectsValuesOverLimit) {
@@ -148,44 +121,27 @@ TEST_F(AdmissionTest, TheSizeCountsTransactionData) {
   EXPECT_LT(admitted.bytes, 5'000u);
 }
 
-TEST_F(AdmissionTest, RefusesWhatAnOlderMemberDoesNotKnow) {
-  const model::Transaction import{.else_operations = {model::ImportStat{.path = "/"}}};
-  const model::Transaction many{.then_operations =
-                                    std::vector<model::Operation>(4'097, model::Check{"/"})};
-  const model::Create with_auth{.path = "/a", .acl = {{model::kRead, {"auth", ""}}}};
-  const std::vector<model::Identity> kafka = {{"sasl", "kafka"}, {"digest", "a:b"}};
-  EXPECT_EQ(ReasonFor(import), Reason::kInvalidArgument);
-  EXPECT_EQ(ReasonFor(many), Reason::kTooLarge);
-  EXPECT_EQ(ReasonFor(with_auth, kafka), Reason::kInvalidAcl);
-  // A server that has applied nothing yet cannot tell, and asks for a retry.
-  EXPECT_EQ(Admit({.body = import}, 100, machine::Machine()).reason, Reason::kNoLeader);
-
-  Apply(model::SetMachineVersion{model::kZooKeeperParityVersion});
-  EXPECT_EQ(ReasonFor(import), Reason::kOk);
-  EXPECT_EQ(ReasonFor(many), Reason::kOk);
-  EXPECT_EQ(ReasonFor(with_auth, kafka), Reason::kOk);
-  EXPECT_FALSE(IsAcceptedOnFullDisk(import));
+TEST_F(AdmissionTest, RefusesToFinalizeAMoveThatDoesNotExist) {
+  EXPECT_EQ(ReasonFor(model::FinalizeMove{}), Reason::kInvalidArgument);
 }
 
-TEST_F(AdmissionTest, ClampsSessionTimeoutsToWhatTheVersionAllows) {
-  const auto granted = [this](int64_t timeout_ms) {
+TEST_F(AdmissionTest, ClampsSessionTimeouts) {
+  const auto granted = [](int64_t timeout_ms) {
     model::CommandBody open = model::OpenSession{timeout_ms};
     model::CommandBody reattach = model::ReattachSession{model::SessionId(1), timeout_ms};
-    ClampSessionTimeout(&open, machine_);
-    ClampSessionTimeout(&reattach, machine_);
+    ClampSessionTimeout(&open);
+    ClampSessionTimeout(&reattach);
     EXPECT_EQ(std::get<model::OpenSession>(open).timeout_ms,
               std::get<model::ReattachSession>(reattach).timeout_ms);
     return std::get<model::OpenSession>(open).timeout_ms;
   };
-  EXPECT_EQ(granted(200), 1'000);
-  EXPECT_EQ(granted(3'600'000), 600'000);
-  Apply(model::SetMachineVersion{model::kZooKeeperParityVersion});
+  EXPECT_EQ(granted(-1), model::kSessionTimeoutMsHardMin);
+  EXPECT_EQ(granted(INT64_MAX), model::kSessionTimeoutMsHardMax);
   EXPECT_EQ(granted(200), 200);
   EXPECT_EQ(granted(3'600'000), 3'600'000);
 }
 
 TEST_F(AdmissionTest, LimitsOperationsAndCompares) {
-  Apply(model::SetMachineVersion{model::kZooKeeperParityVersion});
   model::Transaction transaction;
   transaction.compares.resize(model::kTransactComparesMax);
   transaction.else_operations.resize(model::kTransactOperationsMax, model::Check{"/"});

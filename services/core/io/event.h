@@ -114,9 +114,8 @@ struct PeerClosed {
 // The channel to this peer is open (again). Messages sent earlier may be lost.
 struct PeerReady {
   model::ServerId peer;
-  // The ensemble to which the peer belongs at this moment; none if it belongs to none. It is
-  // nullopt if the peer is too old to say.
-  std::optional<model::ClusterId> cluster = std::nullopt;
+  // The ensemble to which the peer belongs at this moment; none if it belongs to none.
+  model::ClusterId cluster = {};
 };
 // The peer refuses channels from this server.
 struct PeerRefused {

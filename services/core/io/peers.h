@@ -70,8 +70,7 @@ struct Report {
   uint64_t heard_ns = 0;  // the newest `sent_ns` that came from the receiver; 0: none
   uint64_t held_ns = 0;
 };
-// Sent with each Report. Older servers cannot decode it, so it is sent only from
-// model::kSelfRepairVersion on.
+// Sent with each Report.
 struct HealthReport {
   struct Verdict {
     model::ServerId id;
@@ -106,8 +105,7 @@ struct RemoveMember {
 struct TransferLeadership {
   model::ServerId to;  // none: the voter with the most complete log
 };
-// If it asks for nothing, it still makes a new version of the membership. Older servers cannot
-// decode it, so it is sent only from Listing::kMachineVersion on.
+// If it asks for nothing, it still makes a new version of the membership.
 struct ChangeMember {
   // kVoter fails for a learner that has not caught up; kBecomesVoter leaves it to be promoted
   // later.
@@ -141,9 +139,7 @@ struct AnnounceReply {
   bool recorded = false;     // false: a different storage or list is recorded, permanently
 };
 
-// An operator has asked the sender to found the ensemble (replica/members/bootstrap.h). Older
-// servers cannot decode these two, so they go only to servers that support
-// model::kLeaseGraceVersion.
+// An operator has asked the sender to found the ensemble (replica/members/bootstrap.h).
 struct BootstrapRequest {
   model::ClusterId cluster;  // as in the sender's configuration; may be none
   bool all_agreed = false;   // every server of the sender's list has replied that it can take part
@@ -172,12 +168,11 @@ struct PeerHello {
   // As recovered at the start. They reveal a log that has lost entries.
   model::Term term;
   model::Revision last;
-  // Servers before model::kSelfRepairVersion send false for these two, and ignore them.
   bool repairs = false;     // the caller may replace the member with its id, whose data is gone
   bool wants_vote = false;  // if it joins, it is to become a voter once it has caught up
   bool joins = false;       // the caller asks to become a member, as described by `self`
   model::Member self;
-  // This is null if the caller belongs to no ensemble, or is of a release before 0.6.0.
+  // This is null if the caller belongs to no ensemble.
   std::shared_ptr<const model::EnsembleSummary> ensemble = nullptr;
   friend bool operator==(const PeerHello&, const PeerHello&) = default;
 };

@@ -21,16 +21,6 @@ void SharedNamespaces::Publish(std::shared_ptr<const model::Namespaces> namespac
   ++generation_;
 }
 
-bool SharedNamespaces::Supports(uint32_t feature) const {
-  const base::MutexLock lock(&mutex_);
-  return version_ >= feature;
-}
-
-void SharedNamespaces::PublishVersion(uint32_t version) {
-  const base::MutexLock lock(&mutex_);
-  version_ = version;
-}
-
 model::Error SharedNamespaces::TryAddWatches(const model::Namespace& space, int64_t count) {
   const base::MutexLock lock(&mutex_);
   int64_t& watches = watches_[space.id];

@@ -36,10 +36,6 @@ class SharedNamespaces {
 
   void Publish(std::shared_ptr<const model::Namespaces> namespaces) PANDO_EXCLUDES(mutex_);
 
-  // Returns true once this server has applied the version of the machine that adds `feature`.
-  bool Supports(uint32_t feature) const PANDO_EXCLUDES(mutex_);
-  void PublishVersion(uint32_t version) PANDO_EXCLUDES(mutex_);
-
   // Counts more watches, or none and returns QUOTA_EXCEEDED if they would exceed the limit.
   [[nodiscard]] model::Error TryAddWatches(const model::Namespace& space, int64_t count)
       PANDO_EXCLUDES(mutex_);
@@ -49,7 +45,6 @@ class SharedNamespaces {
 
  private:
   mutable base::Mutex mutex_;
-  uint32_t version_ PANDO_GUARDED_BY(mutex_) = 0;
   uint64_t generation_ PANDO_GUARDED_BY(mutex_) = 0;
   std::shared_ptr<const model::Namespaces> namespaces_ PANDO_GUARDED_BY(mutex_);
   std::map<model::NamespaceId, int64_t> watches_ PANDO_GUARDED_BY(mutex_);

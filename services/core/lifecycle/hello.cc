@@ -3,7 +3,6 @@
 #include "absl/strings/str_cat.h"
 #include "base/host_name.h"
 #include "lifecycle/formation.h"
-#include "lifecycle/legacy/released_successor.h"
 #include "model/lineage.h"
 
 namespace pando::lifecycle {
@@ -34,11 +33,6 @@ Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Call
     return {.kind = Kind::kFoundedAgain,
             .detail = absl::StrCat("servers ", hello.id.value(), " and ", self.flags.id.value(),
                                    " belong to two ensembles that were founded with the same id")};
-  }
-  if (self.cluster && hello.origin != self.origin.number && IsNamelessSuccessor(hello)) {
-    return Refused(io::Refusal::kWrongCluster, "server ", hello.id.value(),
-                   " has been restored as another ensemble than cluster ",
-                   model::ClusterIdText(self.cluster));
   }
   if (hello.cluster && (self.cluster || !guesses.Accepts(self, hello))) {
     const model::ClusterId known = self.cluster ? self.cluster : self.flags.cluster;
@@ -117,7 +111,6 @@ bool AsksToJoin(const ServerView& self, const Caller& caller) {
 
 std::string WhyNoReplacement(const ServerView& self, const Caller& caller) {
   if (!caller.hello.repairs || !self.flags.self_repair) return "--self-repair is not on";
-  if (!caller.no_repair_until.empty()) return "it cannot repair itself " + caller.no_repair_until;
   if (!MayHaveOurLog(self, caller.hello)) return "the caller was restored from a backup";
   if (!HasMembersAddress(self, caller.hello)) return "the caller does not have its peer address";
   return {};

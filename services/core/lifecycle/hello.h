@@ -20,9 +20,6 @@ struct Caller {
   // The highest start count that Raft has seen of this member. Only a leader knows it.
   model::StartCount newest_start = {};
   bool is_invited = false;  // An operator has just asked to add the caller back to the ensemble.
-  // If the ensemble's version does not support self-repair, this is the part of the error message
-  // that says until when a repair is impossible. Otherwise it is empty.
-  std::string no_repair_until = {};
 };
 
 struct Verdict {

@@ -14,7 +14,7 @@ struct Origin {
 
   // After a restore, this number identifies the restore. Otherwise it is the root's ctime, which is
   // the time of the founding unless a client has imported another ctime. It is 0 for an empty
-  // state. Servers before 0.4.0 name an origin only after a restore.
+  // state.
   uint64_t number = 0;
   bool is_restored = false;
 };

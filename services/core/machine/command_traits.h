@@ -1,6 +1,6 @@
 // The Traits (operation_traits.h) of the commands that are neither operations nor transactions.
-// Such a command has no path in the tree, so it has only three members, and none has a default:
-// FeatureOf and IsAcceptedOnFullDisk, as for an operation, and Cost, which is its Machine::CostOf.
+// Such a command has no path in the tree, so it has only two members, and none has a default:
+// IsAcceptedOnFullDisk, as for an operation, and Cost, which is its Machine::CostOf.
 #ifndef PANDO_MACHINE_COMMAND_TRAITS_H_
 #define PANDO_MACHINE_COMMAND_TRAITS_H_
 
@@ -12,33 +12,24 @@
 #include "machine/cost.h"
 #include "machine/operation_traits.h"
 #include "machine/state.h"
-#include "machine/versions.h"
 #include "model/command.h"
 
 namespace pando::machine {
 
 enum class OnFullDisk : uint8_t { kRefused, kAccepted };
 
-// The traits of a command that costs 1, and whose other traits do not depend on its fields either.
-template <const Feature& kFeature, OnFullDisk kOnFullDisk>
+// The traits of a command that costs 1, and whose other trait does not depend on its fields either.
+template <OnFullDisk kOnFullDisk>
 struct ConstantTraits {
-  static Feature FeatureOf(const auto&) { return kFeature; }
   static bool IsAcceptedOnFullDisk(const auto&) { return kOnFullDisk == OnFullDisk::kAccepted; }
   static uint64_t Cost(const auto&, const State&) { return 1; }
 };
-
-inline constexpr Feature kNamespaces = {model::kNamespacesVersion, "a namespace"};
-inline constexpr Feature kOwnedTopNode = {model::kOwnedTopNodeVersion,
-                                          "a namespace whose members own its top node"};
 
 // --- Sessions ---------------------------------------------------------------------------------
 
 template <>
 struct Traits<model::OpenSession> {
   using T = model::OpenSession;
-  static Feature FeatureOf(const T& open) {
-    return open.root.empty() ? kNoFeature : Feature{model::kNamespacesVersion, "a root"};
-  }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static uint64_t Cost(const T&, const State&) { return 1; }
 };
@@ -46,7 +37,6 @@ struct Traits<model::OpenSession> {
 template <>
 struct Traits<model::CloseSession> {
   using T = model::CloseSession;
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static uint64_t Cost(const T& close, const State& state) {
     return CostOfEnding(state, close.session);
@@ -56,7 +46,6 @@ struct Traits<model::CloseSession> {
 template <>
 struct Traits<model::ExpireSessions> {
   using T = model::ExpireSessions;
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static uint64_t Cost(const T& expire, const State& state) {
     uint64_t cost = 1;
@@ -66,31 +55,26 @@ struct Traits<model::ExpireSessions> {
 };
 
 template <>
-struct Traits<model::AttachSession> : ConstantTraits<kNoFeature, OnFullDisk::kAccepted> {};
+struct Traits<model::AttachSession> : ConstantTraits<OnFullDisk::kAccepted> {};
 template <>
-struct Traits<model::ReattachSession> : ConstantTraits<kNoFeature, OnFullDisk::kAccepted> {};
+struct Traits<model::ReattachSession> : ConstantTraits<OnFullDisk::kAccepted> {};
 template <>
-struct Traits<model::IdentifySession> : ConstantTraits<kNamespaces, OnFullDisk::kAccepted> {};
+struct Traits<model::IdentifySession> : ConstantTraits<OnFullDisk::kAccepted> {};
 template <>
-struct Traits<model::JoinNamespace> : ConstantTraits<kNamespaces, OnFullDisk::kAccepted> {};
+struct Traits<model::JoinNamespace> : ConstantTraits<OnFullDisk::kAccepted> {};
 
 // --- Namespaces -------------------------------------------------------------------------------
 
 template <>
-struct Traits<model::CreateNamespace> : ConstantTraits<kNamespaces, OnFullDisk::kRefused> {
-  static Feature FeatureOf(const model::CreateNamespace& create) {
-    return create.concerns_members() ? kOwnedTopNode : kNamespaces;
-  }
-};
+struct Traits<model::CreateNamespace> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::SetNamespaceLimits> : ConstantTraits<kNamespaces, OnFullDisk::kRefused> {};
+struct Traits<model::SetNamespaceLimits> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::RemoveNamespace> : ConstantTraits<kNamespaces, OnFullDisk::kAccepted> {};
+struct Traits<model::RemoveNamespace> : ConstantTraits<OnFullDisk::kAccepted> {};
 
 template <>
 struct Traits<model::SetNamespaceRole> {
   using T = model::SetNamespaceRole;
-  static Feature FeatureOf(const T&) { return kNamespaces; }
   // A full disk must not prevent the revocation of a role.
   static bool IsAcceptedOnFullDisk(const T& set) {
     return set.member.role == model::NamespaceRole::kNone;
@@ -100,17 +84,14 @@ struct Traits<model::SetNamespaceRole> {
 
 // --- The move from ZooKeeper ------------------------------------------------------------------
 
-// Admission refuses this command unless the state has a move, which no older machine has.
 template <>
-struct Traits<model::FinalizeMove> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::FinalizeMove> : ConstantTraits<OnFullDisk::kRefused> {};
 
 // --- Internal commands ------------------------------------------------------------------------
-// No client sends these, and a leader proposes none that a member cannot decode.
 
 template <>
 struct Traits<model::Reap> {
   using T = model::Reap;
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static uint64_t Cost(const T& reap, const State& state) {
     uint64_t cost = 1;
@@ -123,17 +104,17 @@ struct Traits<model::Reap> {
 };
 
 template <>
-struct Traits<model::Bootstrap> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::Bootstrap> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::SetMachineVersion> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::SetMachineVersion> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::SetClockOffset> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::SetClockOffset> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::SetLeaseGrace> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::SetLeaseGrace> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::Refuse> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::Refuse> : ConstantTraits<OnFullDisk::kRefused> {};
 template <>
-struct Traits<model::Noop> : ConstantTraits<kNoFeature, OnFullDisk::kRefused> {};
+struct Traits<model::Noop> : ConstantTraits<OnFullDisk::kRefused> {};
 
 // --- Functions of any command -----------------------------------------------------------------
 

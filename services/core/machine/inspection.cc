@@ -66,9 +66,6 @@ model::Reply Inspect(const State& state, const Permissions& permissions,
     return model::Reply::Failure(
         {.reason = model::Reason::kNoLeader, .detail = "the ensemble is not formed yet"});
   }
-  if (!state.Supports(model::kNamespacesVersion)) {
-    return model::Reply::Failure(NeedsUpgrade("a namespace or a root"));
-  }
   if (!list.top.empty()) {
     model::Error error = CheckPath(list.top, model::kRootBytesMax);
     const model::Namespace* space = state.namespaces()->At(list.top);

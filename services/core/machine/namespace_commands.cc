@@ -77,8 +77,10 @@ model::Error Execution::CheckNamespaceExists(const std::string& top) const {
 }
 
 model::Error Execution::CheckNewNamespace(const model::CreateNamespace& create) const {
-  const Feature feature = Traits<model::CreateNamespace>::FeatureOf(create);
-  if (!state_->Supports(feature.version)) return NeedsUpgrade(feature.name);
+  if (create.concerns_members() && !state_->Supports(model::kOwnedTopNodeVersion)) {
+    return NeedsUpgrade("a namespace whose members own its top node");
+  }
+  if (!HasNamespaces()) return NeedsUpgrade("a namespace");
   const std::string& top = create.top;
   if (model::Error error = CheckPath(top, model::kRootBytesMax); !error.ok()) return error;
   if (top == "/" || model::IsWithin(top, model::kZooKeeperPath)) {

@@ -1,6 +1,6 @@
 // Traits: what admission and the machine must know of each operation before they apply it, such as
-// its permission, its cost and the version that it needs. No member has a default, so an operation
-// does not compile until it has them all.
+// its permission and its cost. No member has a default, so an operation does not compile until it
+// has them all.
 #ifndef PANDO_MACHINE_OPERATION_TRAITS_H_
 #define PANDO_MACHINE_OPERATION_TRAITS_H_
 
@@ -52,8 +52,6 @@ concept HasOperationTraits = requires(const T& operation, const State& state, mo
   // True if the result may carry the data of a node.
   Traits<T>::kReturnsData;
   Traits<T>::ScopeOf(operation);
-  // Admission refuses the operation until the machine has the version of this feature.
-  Traits<T>::FeatureOf(operation);
   // True if the operation stores nothing new, so that clients can use it to free space.
   Traits<T>::IsAcceptedOnFullDisk(operation);
   // True if the operation would let one of ZooKeeper's own nodes (IsZooKeepersOwn) disappear. Only
@@ -71,8 +69,6 @@ inline bool IsZooKeepersOwn(const std::string& path) {
   return path == model::kZooKeeperPath || path == model::kQuotaPath;
 }
 
-inline constexpr Feature kKeeperOperations = {model::kMoveVersion, "TryRemove or CheckStat"};
-
 // --- The operations ---------------------------------------------------------------------------
 
 template <>
@@ -86,10 +82,6 @@ struct Traits<model::Create> {
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T& create) {
     return {.sequential = create.sequential, .missing_parents = create.create_parents};
-  }
-  static Feature FeatureOf(const T& create) {
-    const Feature of_path = FeatureOfPath(create.path);
-    return of_path.version > 0 ? of_path : FeatureOfData(create.data);
   }
   static bool IsAcceptedOnFullDisk(const T&) { return false; }
   static bool TakesZooKeepersNodes(const T& create) {
@@ -122,7 +114,6 @@ struct Traits<model::Set> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T&) { return {}; }
-  static Feature FeatureOf(const T& set) { return FeatureOfData(set.data); }
   static bool IsAcceptedOnFullDisk(const T&) { return false; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T& set, const State& state, model::Usage* written) {
@@ -143,9 +134,6 @@ struct Traits<model::Delete> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T& del) { return {.subtree = del.recursive}; }
-  static Feature FeatureOf(const T& del) {
-    return del.if_possible ? kKeeperOperations : kNoFeature;
-  }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static bool TakesZooKeepersNodes(const T& del) { return IsZooKeepersOwn(del.path); }
   // What this transaction has written is deleted once at most, and was counted when it was written.
@@ -167,7 +155,6 @@ struct Traits<model::SetAcl> {
   static constexpr auto kExpectedAclVersion = &T::expected_acl_version;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T& set) { return {.subtree = set.recursive}; }
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return false; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T& set, const State& state, model::Usage* written) {
@@ -191,9 +178,6 @@ struct Traits<model::Check> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T&) { return {}; }
-  static Feature FeatureOf(const T& check) {
-    return check.expected_stat.empty() ? kNoFeature : kKeeperOperations;
-  }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T&, const State&, model::Usage*) { return 0; }
@@ -210,7 +194,6 @@ struct Traits<model::Get> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = true;
   static Scope ScopeOf(const T&) { return {}; }
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T& get, const State& state, model::Usage*) {
@@ -229,7 +212,6 @@ struct Traits<model::CheckAbsent> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T&) { return {}; }
-  static Feature FeatureOf(const T&) { return kNoFeature; }
   static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T&, const State&, model::Usage*) { return 0; }
@@ -246,7 +228,6 @@ struct Traits<model::ImportStat> {
   static constexpr auto kExpectedAclVersion = nullptr;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T&) { return {}; }
-  static Feature FeatureOf(const T&) { return {model::kZooKeeperParityVersion, "import_stat"}; }
   static bool IsAcceptedOnFullDisk(const T&) { return false; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T& stat, const State& state, model::Usage* written) {

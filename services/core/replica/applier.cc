@@ -167,7 +167,6 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
     parts_.peers.OnFounded();
     if (ctx_.observer.on_cluster) ctx_.observer.on_cluster(ctx_.state.cluster());
   }
-  if (std::holds_alternative<model::SetMachineVersion>(command->body)) ctx_.PublishVersion();
   if (command->source != parts_.forwarding.pending().source()) return;
   parts_.forwarding.OnApplied(*command, std::move(applied.reply));
   // A read behind this command in its lane must not see the effects of later ones.

@@ -12,7 +12,6 @@
 #include "base/check.h"
 #include "codec/command.h"
 #include "model/lineage.h"
-#include "model/machine_version.h"
 #include "replica/members/upgrade_hold.h"
 
 namespace pando::replica {
@@ -130,7 +129,6 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
   // An unfinished successor does not publish its withdrawals. They come from the backup, and might
   // refuse the credentials of the very command that has to finish the successor.
   if (!*is_unfinished && state.UpdateWithdrawals()) PublishWithdrawals();
-  PublishVersion();
 }
 
 bool Context::IsMember(const io::PeerHello& hello) const {
@@ -230,8 +228,6 @@ void Context::PublishWithdrawals() {
   const std::string* const encoded = state.machine().withdrawals().get();
   if (observer.on_withdrawals) observer.on_withdrawals(encoded != nullptr ? *encoded : "");
 }
-
-void Context::PublishVersion() const { adapters.namespaces->PublishVersion(state.version()); }
 
 void Context::Enqueue(model::ServerId to, io::PeerMessage message) {
   outgoing_[to].push_back(std::move(message));

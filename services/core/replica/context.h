@@ -25,7 +25,6 @@
 #include "lifecycle/legacy/guesses.h"
 #include "lifecycle/lifecycle.h"
 #include "model/ids.h"
-#include "model/machine_version.h"
 #include "model/membership.h"
 #include "model/reply.h"
 #include "model/succession.h"
@@ -88,8 +87,8 @@ class Context {
   // raise it. Unlike the applied version, this is also right on a server that has restarted and has
   // not applied its log yet.
   uint32_t ReachedVersion() const;
-  // Returns true if all members have `feature` (model/machine_version.h), and will keep it.
-  bool Supports(uint32_t feature) const { return ReachedVersion() >= feature; }
+  // Returns true until this server has applied a version with which it serves.
+  bool IsBelowFloor() const { return state.version() < options.version_floor; }
   // A server that has been silent for this long is taken to be gone.
   base::Duration silence_max() const {
     return std::max<base::Duration>(std::chrono::seconds(1), options.raft.election_max);
@@ -118,8 +117,6 @@ class Context {
   void PublishNamespaces();
   // Passes the machine's withdrawals to the observer. REQUIRES: the state is not on the worker.
   void PublishWithdrawals();
-  // Tells the ports the machine's version.
-  void PublishVersion() const;
 
   // --- Other servers --------------------------------------------------------------------------
 

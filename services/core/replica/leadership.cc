@@ -21,6 +21,7 @@
 #include "model/lineage.h"
 #include "model/mutant.h"
 #include "replica/members/upgrade_hold.h"
+#include "replica/members/version_floor.h"
 
 namespace pando::replica {
 namespace {
@@ -94,8 +95,7 @@ void Leadership::Tick() {
   membership_changes_.Tick();
   storage_.TransferIfOverloaded(
       slow_leader_.Update(ctx_.now(), ctx_.raft.persisted(), ctx_.raft.committed()));
-  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker()) return;
-  RaiseVersion();
+  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker() || !RaiseVersion()) return;
   FollowWallClock();
   if (ctx_.IsLeaderReady()) {
     if (!leases_cover_earlier_terms_) StartLeases();
@@ -107,7 +107,7 @@ void Leadership::Tick() {
 }
 
 base::Instant Leadership::NextDeadline() const {
-  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker()) return base::kNever;
+  if (!ctx_.raft.MayPropose() || ctx_.state.on_worker() || ctx_.IsBelowFloor()) return base::kNever;
   return expiry_round_ || !ctx_.IsLeaderReady() ? next_reap_
                                                 : std::min(next_reap_, leases_.NextDeadline());
 }
@@ -201,29 +201,28 @@ bool Leadership::ProposeOwn(model::CommandBody body) {
 bool Leadership::Propose(model::Command* command) {
   if (command->source.storage) FollowWallClock();
   command->stamp = ctx_.ensemble_time.At(ctx_.now(), ctx_.wall());
-  return ctx_.raft
-      .Propose(ctx_.now(), model::EntryKind::kCommand,
-               codec::EncodeCommand(*command, ctx_.state.version()))
+  return ctx_.raft.Propose(ctx_.now(), model::EntryKind::kCommand, codec::EncodeCommand(*command))
       .ok();
 }
 
 // --- Duties -----------------------------------------------------------------------------------
 
-// Raises the machine's version to the newest one that every member supports. The membership does
-// not show the versions of an upgrade that is held (upgrade_hold.h).
-void Leadership::RaiseVersion() {
-  const uint32_t common = CommonVersion(ctx_.raft.membership());
-  if (common <= std::max(ctx_.state.version(), proposed_version_)) return;
-  if (ProposeOwn(model::SetMachineVersion{common})) proposed_version_ = common;
+// Raises the machine's version to the newest one that every member supports, and at least to the
+// floor. The membership does not show the versions of an upgrade that is held (upgrade_hold.h).
+// Returns false if the log stays below the floor.
+bool Leadership::RaiseVersion() {
+  if (FindMemberBelowFloor(ctx_, peers_.channels()) != nullptr) return false;
+  const uint32_t due = std::max(CommonVersion(ctx_.raft.membership()), ctx_.options.version_floor);
+  if (due <= std::max(ctx_.state.version(), proposed_version_)) return true;
+  if (!ProposeOwn(model::SetMachineVersion{due})) return false;
+  proposed_version_ = due;
+  return true;
 }
 
 // Makes the times of new nodes those of this server's wall clock, if it has stepped.
 void Leadership::FollowWallClock() {
   const std::optional<int64_t> offset_ms = ctx_.ensemble_time.NeededOffset(ctx_.now(), ctx_.wall());
-  if (!offset_ms) return;
-  RaiseVersion();
-  if (!ctx_.Supports(model::SetClockOffset::kMachineVersion)) return;
-  if (!ProposeOwn(model::SetClockOffset{*offset_ms})) return;
+  if (!offset_ms || !ProposeOwn(model::SetClockOffset{*offset_ms})) return;
   ctx_.ensemble_time.OnProposed(*offset_ms);
   ctx_.LogEvent(absl::StrCat(
       "the wall clock has stepped, or differs from the last leader's; its offset is now ",

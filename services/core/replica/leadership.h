@@ -82,7 +82,7 @@ class Leadership {
   bool ProposeForwarded(const model::Source& from, const io::Forward& forward);
   bool ProposeOwn(model::CommandBody body);
   bool Propose(model::Command* command);
-  void RaiseVersion();
+  bool RaiseVersion();
   void FollowWallClock();
   void ChangeLeaseGrace();
   void ExpireSessions();

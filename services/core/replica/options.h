@@ -27,6 +27,7 @@
 #include "model/formation.h"
 #include "model/ids.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "model/membership.h"
 #include "model/restart_cause.h"
 #include "raft/raft.h"
@@ -39,6 +40,8 @@ struct Options : lifecycle::Flags {
   // This server's entry in the membership: its addresses, and the machine versions that it
   // supports.
   model::Member self;
+  // The oldest version of the machine with which this server serves (members/version_floor.h).
+  uint32_t version_floor = model::kOldestServedVersion;
   // This server publishes this address for ZooKeeper clients in place of the one in `self`, if
   // another member has one in /zookeeper/config. It may be empty.
   std::string zookeeper_address_if_others_publish;

@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "base/overloaded.h"
 #include "model/mutant.h"
+#include "replica/members/version_floor.h"
 
 namespace pando::replica {
 namespace {
@@ -329,7 +330,7 @@ void Replica::ReviewMembers() {
 
 void Replica::SendPending() {
   if (ctx_.joins.any_wanted()) requests_.ProposeJoins();
-  if (forwarding_.AwaitsEarlierTerms()) return;
+  if (forwarding_.AwaitsEarlierTerms() || ctx_.IsBelowFloor()) return;
   if (ctx_.IsLeader()) {
     leadership_->ProposePending(&forwarding_.pending());
   } else if (ctx_.Follows()) {
@@ -402,6 +403,7 @@ void Replica::UpdateServing() {
       ctx_.now(),
       {.has_leader = bool{ctx_.raft.leader()},
        .has_cluster = bool{ctx_.state.cluster()},
+       .below_floor = ctx_.IsBelowFloor(),
        .disk_full = storage_.no_space() && !ctx_.raft.leader_no_space(),
        .stalled = ctx_.state.on_worker() && jobs_.elapsed() >= ctx_.options.stall_timeout,
        .halted = ctx_.IsHalted(),
@@ -413,6 +415,10 @@ void Replica::UpdateServing() {
        .committed_in_term = ctx_.raft.committed_in_term(),
        .last_recovered_write = ctx_.last_recovered_write,
        .doubts_tail = ctx_.raft.doubts_tail()});
+  if (ctx_.IsBelowFloor() && ctx_.serving->has_caught_up()) {
+    const io::PeerHello* older = FindMemberBelowFloor(ctx_, peers_.channels());
+    if (older != nullptr) return StopBelowFloor(ctx_, *older);
+  }
   if (!was_readable && ctx_.serving->readable()) reads_.RunReady();
   if (!early_watches_.empty()) ReleaseEarlyWatches();
   if (!was_stale && ctx_.serving->stale()) watches_.EndAllButInternal();

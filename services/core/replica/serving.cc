@@ -37,6 +37,7 @@ std::optional<Serving::State> StateFor(model::Health verdict) {
 
 void Serving::Update(base::Instant now, const Facts& facts) {
   if (!start_target_ && facts.committed_in_term) start_target_ = facts.committed;
+  has_caught_up_ = facts.has_cluster && start_target_ && facts.applied >= *start_target_;
   state_ = Decide(now, facts);
   if (readable_) return;
   const bool replayed = facts.has_cluster && !facts.rejoining && !facts.doubts_tail &&
@@ -62,7 +63,7 @@ Serving::State Serving::Decide(base::Instant now, const Facts& facts) {
   }
   if (!facts.has_leader) return state_ == State::kHalted ? State::kStarting : state_;
   if (disk_full) return State::kDiskFull;
-  const bool started = facts.has_cluster && start_target_ && facts.applied >= *start_target_;
+  const bool started = has_caught_up_ && !facts.below_floor;
   const bool keeps_up = lag_.Update(now, facts.applied, facts.committed) && started;
   const bool behind = !keeps_up && (lag_.At(now) >= lag_max_ || state_ == State::kBehind);
   if (left_behind && !(behind && verdict == State::kLate)) return *verdict;

@@ -50,6 +50,7 @@ class Serving {
     bool has_leader = false;
     // The ensemble's first command is applied on this server.
     bool has_cluster = false;
+    bool below_floor = false;  // This is the value of Context::IsBelowFloor().
     // This server's disk is full, while the ensemble still accepts writes.
     bool disk_full = false;
     // One command or query has been on the worker for too long.
@@ -96,6 +97,8 @@ class Serving {
   // applied all the writes in its log. Until then its state may be older than what it showed to
   // clients before the start.
   bool readable() const { return readable_; }
+  // Returns true once this server has applied all that was committed before its start.
+  bool has_caught_up() const { return has_caught_up_; }
   // Returns true if this server must not show its nodes to clients.
   bool outdated() const { return stale() || !readable_; }
   // Returns true if requests that need the leader are refused, because waiting would not help.
@@ -114,6 +117,7 @@ class Serving {
   // The commit index at the first moment at which this server knew of everything that was committed
   // before its start. It does not serve before it has applied this revision.
   std::optional<model::Revision> start_target_;
+  bool has_caught_up_ = false;
   bool readable_ = false;
 };
 

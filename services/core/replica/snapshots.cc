@@ -110,7 +110,6 @@ void Snapshots::OnInstalled(const io::Installed& installed) {
   ctx_.state.streams().Restart(mark.revision);
   if (ctx_.state.UpdateNamespaces()) ctx_.PublishNamespaces();
   if (ctx_.state.UpdateWithdrawals()) ctx_.PublishWithdrawals();
-  ctx_.PublishVersion();
   ctx_.LogEvent(absl::StrCat("installed a snapshot at revision ", mark.revision.value()));
 }
 

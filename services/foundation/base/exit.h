@@ -12,7 +12,7 @@ namespace pando::base {
 enum class ExitStatus : uint8_t {
   kWrongData = 65,      // the data directory must not be used in this ensemble
   kSystemRefused = 71,  // the operating system refused a resource; a restart may help
-  kBinaryTooOld = 78,   // the ensemble needs a newer binary
+  kBinaryTooOld = 78,   // this server or another member needs a newer binary
 };
 
 // Prints `why` and ends the process at once, without a core dump. Thread-safe.

@@ -15,48 +15,6 @@ using std::string_view_literals::operator""sv;
 
 constexpr std::string_view kByteOrderMark = "\ufeff";
 
-// UTF-16 or UTF-32.
-struct WideEncoding {
-  size_t unit_bytes = 0;
-  bool big_endian = false;
-};
-
-std::optional<WideEncoding> DetectWideEncoding(std::string_view bytes) {
-  if (bytes.starts_with("\xff\xfe\0\0"sv)) return WideEncoding{4, false};
-  if (bytes.starts_with("\0\0\xfe\xff"sv)) return WideEncoding{4, true};
-  if (bytes.starts_with("\xff\xfe")) return WideEncoding{2, false};
-  if (bytes.starts_with("\xfe\xff")) return WideEncoding{2, true};
-  // Without a mark, UTF-16 shows in its first two characters if they are ASCII.
-  if (bytes.size() < 4) return std::nullopt;
-  const auto is_ascii_unit = [&](size_t low, size_t high) {
-    return bytes[high] == 0 && bytes[low] != 0 && static_cast<uint8_t>(bytes[low]) < 0x80;
-  };
-  if (is_ascii_unit(0, 1) && is_ascii_unit(2, 3)) return WideEncoding{2, false};
-  if (is_ascii_unit(1, 0) && is_ascii_unit(3, 2)) return WideEncoding{2, true};
-  return std::nullopt;
-}
-
-std::optional<uint32_t> TakeCodeUnit(WideEncoding encoding, std::string_view* bytes) {
-  if (bytes->size() < encoding.unit_bytes) return std::nullopt;
-  uint32_t unit = 0;
-  for (size_t i = 0; i < encoding.unit_bytes; ++i) {
-    const size_t at = encoding.big_endian ? i : encoding.unit_bytes - 1 - i;
-    unit = unit << 8 | static_cast<uint8_t>((*bytes)[at]);
-  }
-  bytes->remove_prefix(encoding.unit_bytes);
-  return unit;
-}
-
-std::optional<uint32_t> TakeCodePoint(WideEncoding encoding, std::string_view* bytes) {
-  const std::optional<uint32_t> first = TakeCodeUnit(encoding, bytes);
-  if (!first || *first > 0x10ffff) return std::nullopt;
-  if (*first < 0xd800 || *first > 0xdfff) return first;
-  if (encoding.unit_bytes != 2 || *first > 0xdbff) return std::nullopt;
-  const std::optional<uint32_t> second = TakeCodeUnit(encoding, bytes);
-  if (!second || *second < 0xdc00 || *second > 0xdfff) return std::nullopt;
-  return 0x10000 + ((*first - 0xd800) << 10) + (*second - 0xdc00);
-}
-
 // REQUIRES: `character` is one valid UTF-8 character.
 uint32_t CodePointOf(std::string_view character) {
   uint32_t code = static_cast<uint8_t>(character[0]);
@@ -65,40 +23,6 @@ uint32_t CodePointOf(std::string_view character) {
     code = code << 6 | (static_cast<uint8_t>(byte) & 0x3fU);
   }
   return code;
-}
-
-absl::StatusOr<std::string> WideToUtf8(WideEncoding encoding, std::string_view bytes) {
-  std::string text;
-  while (!bytes.empty()) {
-    const std::optional<uint32_t> code = TakeCodePoint(encoding, &bytes);
-    if (!code) {
-      return absl::InvalidArgumentError(absl::StrCat(
-          "the file starts as UTF-", 8 * encoding.unit_bytes, ", but line ",
-          std::count(text.begin(), text.end(), '\n') + 1, " is not: save it as UTF-8"));
-    }
-    AppendUtf8(*code, &text);
-  }
-  return text;
-}
-
-absl::StatusOr<std::string> NormalizeLines(std::string_view text) {
-  std::string normal;
-  normal.reserve(text.size());
-  while (!text.empty()) {
-    // Files that were joined with cat have a mark at the start of each part.
-    if ((normal.empty() || normal.back() == '\n') && text.starts_with(kByteOrderMark)) {
-      text.remove_prefix(kByteOrderMark.size());
-      continue;
-    }
-    if (text[0] == 0) {
-      return absl::InvalidArgumentError(
-          absl::StrCat("not a text file: line ", std::count(normal.begin(), normal.end(), '\n') + 1,
-                       " has a NUL byte"));
-    }
-    normal.push_back(text[0] == '\r' ? '\n' : text[0]);
-    text.remove_prefix(text.starts_with("\r\n") ? 2 : 1);
-  }
-  return normal;
 }
 
 // Insertions, deletions, substitutions and swaps of neighbours (optimal string alignment).
@@ -132,11 +56,21 @@ void AppendUtf8(uint32_t code_point, std::string* text) {
 }
 
 absl::StatusOr<std::string> DecodeText(std::string_view bytes) {
-  const std::optional<WideEncoding> wide = DetectWideEncoding(bytes);
-  if (!wide) return NormalizeLines(bytes);
-  const absl::StatusOr<std::string> text = WideToUtf8(*wide, bytes);
-  if (!text.ok()) return text.status();
-  return NormalizeLines(*text);
+  std::string text;
+  text.reserve(bytes.size());
+  while (!bytes.empty()) {
+    const std::string_view character = bytes.substr(0, CharacterBytes(bytes));
+    if (character.empty() || character[0] == 0) {
+      return absl::InvalidArgumentError(absl::StrCat("line ", std::ranges::count(text, '\n') + 1,
+                                                     " is not UTF-8 text: save the file as UTF-8"));
+    }
+    // Files that were joined with cat have a mark at the start of each part.
+    if (character != kByteOrderMark || !(text.empty() || text.back() == '\n')) {
+      text.append(character == "\r" ? "\n" : character);
+    }
+    bytes.remove_prefix(bytes.starts_with("\r\n") ? 2 : character.size());
+  }
+  return text;
 }
 
 std::string_view TrimBlanks(std::string_view text) {

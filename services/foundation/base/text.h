@@ -14,10 +14,8 @@
 
 namespace pando::base {
 
-// Returns the contents of a text file without byte order marks, and with LF for CRLF and CR.
-// UTF-16 and UTF-32 become UTF-8. In any other file, bytes that are not UTF-8 stay as they are: a
-// path or a password may have them. Fails if there is a NUL character, or if UTF-16 or UTF-32 is
-// damaged; the message does not name the file.
+// Returns the contents of a UTF-8 file without byte order marks, and with LF for CRLF and CR. Fails
+// if it has other bytes or a NUL character; the message names the line, but not the file.
 absl::StatusOr<std::string> DecodeText(std::string_view bytes);
 
 // REQUIRES: `code_point` is at most U+10FFFF, and not a surrogate.

@@ -21,67 +21,33 @@ std::string Decoded(std::string_view bytes) {
   return text.ok() ? *text : "error: " + static_cast<std::string>(text.status().message());
 }
 
-template <class Units>
-std::string UnitBytes(const Units& units, bool big_endian) {
-  constexpr size_t kSize = sizeof units[0];
-  std::string bytes;
-  for (const uint32_t unit : units) {
-    for (size_t i = 0; i < kSize; ++i) {
-      bytes.push_back(static_cast<char>(unit >> 8 * (big_endian ? kSize - 1 - i : i)));
-    }
-  }
-  return bytes;
-}
-
 TEST(DecodeText, RemovesMarksAndUnifiesLineEnds) {
   EXPECT_EQ(Decoded(""), "");
   EXPECT_EQ(Decoded("\ufeffa\r\nb\rc\n\r\n"), "a\nb\nc\n\n");
   EXPECT_EQ(Decoded("\ufeffone\n\ufefftwo\n"), "one\ntwo\n");
-  EXPECT_EQ(Decoded("caf\xe9"), "caf\xe9");
 }
 
-TEST(DecodeText, ReadsUtf16WithoutMark) {
-  EXPECT_EQ(Decoded(UnitBytes(u"id=é\r\n"sv, false)), "id=é\n");
-  EXPECT_EQ(Decoded(UnitBytes(u"id=é\r\n"sv, true)), "id=é\n");
-}
-
-TEST(DecodeText, RefusesWhatIsNotText) {
-  EXPECT_THAT(Decoded("abc\nd\0"sv), HasSubstr("line 2 has a NUL byte"));
-  EXPECT_THAT(Decoded("\xff\xfex\0\n\0y"sv), HasSubstr("UTF-16, but line 2 is not"));
-  EXPECT_THAT(Decoded("\xff\xfe\x00\xd8x\0"sv), HasSubstr("UTF-16, but line 1 is not"));
+TEST(DecodeText, RefusesWhatIsNotUtf8) {
+  EXPECT_THAT(Decoded("abc\r\nd\0"sv), HasSubstr("line 2 is not UTF-8"));
+  EXPECT_THAT(Decoded("a\n\ncaf\xe9"), HasSubstr("line 3 is not UTF-8"));
+  EXPECT_THAT(Decoded("\xff\xfex\0\n\0"sv), HasSubstr("line 1 is not UTF-8"));
+  EXPECT_THAT(Decoded("x\0\n\0"sv), HasSubstr("line 1 is not UTF-8"));
 }
 
 TEST(DecodeText, EveryWayOfSavingGivesTheSameText) {
-  const struct {
-    std::string utf8;
-    std::u16string utf16;
-    std::u32string utf32;
-  } characters[] = {{"a", u"a", U"a"}, {" ", u" ", U" "},    {"é", u"é", U"é"},
-                    {"€", u"€", U"€"}, {"🌲", u"🌲", U"🌲"}, {"\n", u"\n", U"\n"}};
+  const std::string characters[] = {"a", " ", "é", "€", "🌲", "\n"};
   for (uint64_t seed = 0; seed < 300; ++seed) {
     SCOPED_TRACE(seed);
     Rng rng(seed);
     const std::string line_end = std::vector{"\n", "\r\n", "\r"}[rng.Below(3)];
     std::string clean;
-    std::string utf8 = rng.Chance(500) ? "\ufeff" : "";
-    std::u16string utf16 = u"\ufeff";
-    std::u32string utf32 = U"\ufeff";
+    std::string saved = rng.Chance(500) ? "\ufeff" : "";
     for (uint64_t left = rng.Below(30); left > 0; --left) {
-      const auto& character = characters[rng.Below(std::size(characters))];
-      clean += character.utf8;
-      if (character.utf8 == "\n") {
-        utf8 += line_end;
-        utf16.append(line_end.begin(), line_end.end());
-        utf32.append(line_end.begin(), line_end.end());
-      } else {
-        utf8 += character.utf8;
-        utf16 += character.utf16;
-        utf32 += character.utf32;
-      }
+      const std::string& character = characters[rng.Below(std::size(characters))];
+      clean += character;
+      saved += character == "\n" ? line_end : character;
     }
-    EXPECT_EQ(Decoded(utf8), clean);
-    EXPECT_EQ(Decoded(UnitBytes(utf16, rng.Chance(500))), clean);
-    EXPECT_EQ(Decoded(UnitBytes(utf32, rng.Chance(500))), clean);
+    EXPECT_EQ(Decoded(saved), clean);
   }
 }
 

@@ -48,7 +48,7 @@ TEST(Codec, SetOrCreateHasItsLargeDataOnlyOnce) {
     EXPECT_EQ(HashBody(decoded.body), HashBody(command.body));
     return bytes.size();
   };
-  const std::string small(model::kSmallValueBytesMax, 'd');
+  const std::string small(16 * model::kKiB, 'd');
   const std::string large = small + "d";
   EXPECT_LT(encoded_bytes(large, large), large.size() + 100);
   EXPECT_GT(encoded_bytes(large, small + "e"), 2 * large.size());

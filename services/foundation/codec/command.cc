@@ -10,7 +10,6 @@
 #include "base/wire.h"
 #include "codec/parts.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 
 namespace pando::codec {
 namespace {
@@ -372,7 +371,7 @@ const model::OpenSession* OpenWithClient(const model::Command& command) {
 
 // Returns the Set of a transaction that consists of a Set with large data, or else a Create. For
 // any other body it returns null.
-const model::Set* LargeSetOrElseCreate(const model::CommandBody& body, uint32_t version) {
+const model::Set* LargeSetOrElseCreate(const model::CommandBody& body) {
   const auto* transaction = std::get_if<model::Transaction>(&body);
   if (transaction == nullptr || transaction->then_operations.size() != 1 ||
       transaction->else_operations.size() != 1 ||
@@ -380,9 +379,7 @@ const model::Set* LargeSetOrElseCreate(const model::CommandBody& body, uint32_t 
     return nullptr;
   }
   const auto* set = std::get_if<model::Set>(transaction->then_operations.data());
-  const size_t small_bytes_max =
-      version >= model::kSharedDataVersion ? kLargeDataBytes : model::kSmallValueBytesMax;
-  return set != nullptr && model::DataBytes(set->data) > small_bytes_max ? set : nullptr;
+  return set != nullptr && model::DataBytes(set->data) > kLargeDataBytes ? set : nullptr;
 }
 
 // REQUIRES: LargeSetOrElseCreate(body) is not null.
@@ -403,7 +400,7 @@ std::string EncodeWithSharedData(const model::Command& command) {
 
 // Gives the Create the data of the Set. Returns false if the body does not fit that format.
 bool ShareData(model::CommandBody* body) {
-  const model::Set* set = LargeSetOrElseCreate(*body, model::kNewestVersion);
+  const model::Set* set = LargeSetOrElseCreate(*body);
   if (set == nullptr || DataOfElseCreate(*body)) return false;
   DataOfElseCreate(*body) = set->data;
   return true;
@@ -411,8 +408,8 @@ bool ShareData(model::CommandBody* body) {
 
 }  // namespace
 
-std::string EncodeCommand(const model::Command& command, uint32_t machine_version) {
-  if (const model::Set* set = LargeSetOrElseCreate(command.body, machine_version);
+std::string EncodeCommand(const model::Command& command) {
+  if (const model::Set* set = LargeSetOrElseCreate(command.body);
       set != nullptr && set->data == DataOfElseCreate(command.body)) {
     return EncodeWithSharedData(command);
   }

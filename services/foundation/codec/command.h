@@ -10,10 +10,8 @@
 
 namespace pando::codec {
 
-// All servers that support `machine_version` can decode the result, if that version has the
-// command.
-std::string EncodeCommand(const model::Command& command, uint32_t machine_version = 1);
-// Returns false unless EncodeCommand could have produced `bytes`.
+std::string EncodeCommand(const model::Command& command);
+// Returns false unless some release could have encoded a command as `bytes`.
 bool DecodeCommand(std::string_view bytes, model::Command* command);
 
 // Distinguishes a repeated request from a different one with the same id. Hashes only the body, so

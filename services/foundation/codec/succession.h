@@ -19,7 +19,7 @@ bool DecodeLineage(std::string_view bytes, model::Lineage* lineage);
 // REQUIRES: `version` is from 1 to kLineageVersion.
 bool DecodeLineageOfVersion(int version, std::string_view bytes, model::Lineage* lineage);
 
-// Null is encoded as no bytes, which is what servers before 0.6.0 send.
+// Null is encoded as no bytes.
 std::string EncodeEnsembleSummary(const model::EnsembleSummary* summary);
 // Returns null for malformed bytes too. Bytes after the known fields are ignored, so that a later
 // release can add fields.

@@ -137,7 +137,7 @@ struct Transaction {
 struct OpenSession {
   int64_t timeout_ms = 0;  // already clamped: see machine/versions.h
   std::string token_hash;  // SHA-256 of the secret token, 32 bytes
-  // From kNamespacesVersion on. Older servers cannot decode a command that has any of these.
+  // From kNamespacesVersion on.
   Protocol protocol = Protocol::kUnknown;
   std::string name;  // at most kClientNameBytesMax
   std::string root;  // if this is in a namespace, the session counts for it from the start

@@ -32,7 +32,7 @@
 namespace pando::model {
 
 inline constexpr std::string_view kLeasesName = "leases";
-// Below kStandInsVersion, the ZooKeeper port makes stand-ins, whose names begin like this.
+// The stand-ins in data from before kStandInsVersion have names that begin like this.
 inline constexpr std::string_view kLegacyStandInPrefix = "pando-holder-";
 
 // If the name alone shows that the node at `path` is a contender, returns the path of its queue.

@@ -57,6 +57,10 @@ inline constexpr uint32_t kKeptDataVersion = 15;
 
 inline constexpr uint32_t kNewestVersion = kKeptDataVersion;
 
+// The version of release 0.6.0. Earlier versions apply only to the entries of old logs: an ensemble
+// raises its version to this one before it serves (replica/members/version_floor.h).
+inline constexpr uint32_t kOldestServedVersion = kReleasedClaimVersion;
+
 // The largest data and the longest path that a node can have in `version`.
 constexpr size_t ValueBytesMax(uint32_t version) {
   return version >= kLargeNodesVersion ? kValueBytesHardMax : 2 * kMiB;

@@ -12,9 +12,6 @@ namespace pando::model {
 
 // A member's addresses as a ZooKeeper client gave them in a reconfig. They are only shown.
 struct Listing {
-  // A membership may have listings from this version of the state machine on.
-  static constexpr uint32_t kMachineVersion = 3;
-
   std::string peer_address;
   uint32_t election_port = 0;     // 0: there is no listing
   std::string zookeeper_address;  // may be empty
@@ -38,7 +35,7 @@ struct Member {
   uint32_t version_min = 0;
   uint32_t version_max = 0;
   Listing listing;
-  // A learner that the leader promotes once it has caught up. From kSelfRepairVersion on.
+  // A learner that the leader promotes once it has caught up.
   bool becomes_voter = false;
 
   friend bool operator==(const Member&, const Member&) = default;

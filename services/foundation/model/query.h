@@ -57,7 +57,7 @@ struct InspectSessions {
   uint32_t page_size = 0;  // 0, or more than kInspectedMax: that many
 };
 // The namespaces of which the caller is a member, or all for an administrator. Returns a
-// NamespacesResult of about kListPageBytesMax at most. Fails below kNamespacesVersion.
+// NamespacesResult of about kListPageBytesMax at most.
 struct ListNamespaces {
   std::string top;    // if not empty: this one, or NO_NODE or PERMISSION_DENIED
   std::string after;  // the page starts after this path

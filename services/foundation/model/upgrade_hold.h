@@ -1,9 +1,8 @@
 // How a member says that it holds upgrades: the ensemble then keeps the version of its state
 // machine until an administrator raises it (replica/members/upgrade_hold.h).
 //
-// Older servers must decode the Hello and the membership that say so, and neither has room for a
-// new field. So the mark is a value of Member::version_min that no binary has, since versions begin
-// at 1. Older servers copy that field and never use it.
+// In the Hello and in the membership, the mark is a value of Member::version_min that no binary
+// has, since versions begin at 1.
 #ifndef PANDO_MODEL_UPGRADE_HOLD_H_
 #define PANDO_MODEL_UPGRADE_HOLD_H_
 

@@ -3,8 +3,7 @@
 //
 //   ca-sha256=64_HEXADECIMAL_DIGITS
 //
-// This name has the syntax of a subject, but no certificate has such an attribute. So a server of
-// release 0.5.0, which takes it for a subject, stores it and passes it on without refusing anybody.
+// This name has the syntax of a subject, but no certificate has such an attribute.
 #ifndef PANDO_TLS_CA_NAME_H_
 #define PANDO_TLS_CA_NAME_H_
 

@@ -235,7 +235,7 @@ void OutgoingCall::SetPingTimer(base::Duration wait) {
   });
 }
 
-std::optional<model::ClusterId> OutgoingCall::peer_cluster() const {
+model::ClusterId OutgoingCall::peer_cluster() const {
   const base::MutexLock lock(&mutex_);
   return peer_cluster_;
 }

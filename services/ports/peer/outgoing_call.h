@@ -83,8 +83,8 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   void Cancel() PANDO_EXCLUDES(mutex_);
   // The address that has accepted the connection, if any. Called on the context's thread.
   std::optional<asio::ip::tcp::endpoint> connected_to() const { return connected_to_; }
-  // The value of protocol::kClusterMetadata, if the peer has sent it.
-  std::optional<model::ClusterId> peer_cluster() const PANDO_EXCLUDES(mutex_);
+  // The value of protocol::kClusterMetadata.
+  model::ClusterId peer_cluster() const PANDO_EXCLUDES(mutex_);
   // Returns true if the peer has said that its port takes both TLS and plaintext.
   bool peer_tls_is_optional() const PANDO_EXCLUDES(mutex_);
   bool uses_tls() const { return options_.tls != nullptr; }
@@ -144,7 +144,7 @@ class OutgoingCall : public std::enable_shared_from_this<OutgoingCall>,
   bool waits_to_write_ PANDO_GUARDED_BY(mutex_) = false;
   rpc::Client client_ PANDO_GUARDED_BY(mutex_);
   rpc::Client::Call* const call_ PANDO_GUARDED_BY(mutex_);  // valid until the call is over
-  std::optional<model::ClusterId> peer_cluster_ PANDO_GUARDED_BY(mutex_);
+  model::ClusterId peer_cluster_ PANDO_GUARDED_BY(mutex_);
   bool peer_tls_is_optional_ PANDO_GUARDED_BY(mutex_) = false;
   std::optional<Pacer> pacer_ PANDO_GUARDED_BY(mutex_);
   std::string out_ PANDO_GUARDED_BY(mutex_);  // output of client_ that the socket has not taken

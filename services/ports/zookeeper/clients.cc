@@ -221,7 +221,6 @@ void Clients::Remove(WatcherId id) {
   connection.Abort({});
   client->socket->Close();
   state_->watches.RemoveAll(id);
-  state_->checked_connections.Remove(id);
   const auto place = of_session_.find(connection.session());
   if (place != of_session_.end() && place->second == &connection) of_session_.erase(place);
   // Run the core on this thread, because waking its own for every closed connection is expensive.

@@ -228,8 +228,7 @@ bool Connection::TakeDrained() {
   // apply to output that may not be written yet, which can itself be waiting for a later answer in
   // this lane.
   const bool must_be_empty = HoldsScarceMemory() && MayWrite(ctx_.port->now());
-  if (!requests_.gives_way() && ctx_.output.size() >= (must_be_empty ? 1 : kUnreadBytesMax))
-    return false;
+  if (ctx_.output.size() >= (must_be_empty ? 1 : kUnreadBytesMax)) return false;
   lane_full_ = false;
   return true;
 }
@@ -317,7 +316,6 @@ void Connection::CheckDeadlines(base::Instant now) {
                      : "it has sent nothing for the timeout of its session");
   }
   if (now >= requests_.pings_overtake_at()) requests_.AnswerWaitingPings();
-  if (!ctx_.waiting_contenders.empty()) requests_.CheckStandIns();
 }
 
 base::Instant Connection::NextCheck() const {

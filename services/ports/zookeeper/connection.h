@@ -92,7 +92,7 @@ class Connection {
   // Returns a KeepAlive if one is due. It is posted without a lane, and OnRenewal takes its reply.
   std::optional<io::Request> TakeRenewal(base::Instant now);
   void OnRenewal(const model::Reply& reply, base::Instant now);
-  // False while output() must wait for a renewal, or for a contender to give way.
+  // False while output() must wait for a renewal.
   bool MayWrite(base::Instant now) const;
 
   // Returns the client's next SASL token, once. Nothing is read until OnSaslStep has its result.

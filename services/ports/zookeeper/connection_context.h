@@ -20,7 +20,6 @@
 #include "model/identities.h"
 #include "model/limits.h"
 #include "zookeeper/connection_stats.h"
-#include "zookeeper/contenders.h"
 #include "zookeeper/lane.h"
 #include "zookeeper/port_state.h"
 
@@ -95,9 +94,6 @@ struct ConnectionContext {
   model::Revision zxid;
   std::optional<std::string> why_ended;
   bool aborted = false;
-  // The session's contenders that have stand-ins, except while a ContenderCheck has taken them
-  // over.
-  std::vector<Contender> waiting_contenders;
 };
 
 }  // namespace pando::zookeeper

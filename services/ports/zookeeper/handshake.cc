@@ -137,8 +137,7 @@ void Handshake::OnReply(const model::Reply& reply) {
   }
   // Without room for the nodes, the session is opened all the same. The next client tries again.
   const bool no_room = phase_ == Phase::kCreating && CodeOf(reason) == ErrorCode::kQuotaExceeded;
-  const bool check_goes_on = phase_ == Phase::kCheckingContenders && resumption_->check.Take(reply);
-  if (!reply.ok() && !no_room && !check_goes_on) {
+  if (!reply.ok() && !no_room) {
     return ctx_.Abort(absl::StrCat("its session cannot be opened: ", reply.error.detail, " (",
                                    model::ReasonName(reason), ")"));
   }
@@ -158,11 +157,6 @@ void Handshake::OnReply(const model::Reply& reply) {
     OnSynced();
   } else if (phase_ == Phase::kCheckingSession) {
     Accept(resumed_);
-  } else if (phase_ == Phase::kCheckingContenders) {
-    CheckContenders();
-  } else if (resumed_ && !ctx_.port->MachineKeepsStandIns()) {
-    resumption_.emplace(Resumption{reply, {resumed_, kOutstandingMax}});
-    CheckContenders();
   } else {
     Open(reply);
   }
@@ -191,16 +185,6 @@ void Handshake::OnSynced() {
   command.identities = ctx_.identities;
   command.body = model::ReattachSession{resumed_, grant_.timeout_ms};
   Ask(Phase::kAttaching, {.token_hash = grant_.token_hash, .body = std::move(command)});
-}
-
-void Handshake::CheckContenders() {
-  if (std::optional<io::Request> next = resumption_->check.Next()) {
-    const auto& attached = std::get<model::SessionResult>(resumption_->attached.result);
-    return Ask(Phase::kCheckingContenders,
-               InSession(*std::move(next), grant_.token_hash, attached.attachment));
-  }
-  ctx_.waiting_contenders = resumption_->check.TakeWaiting();
-  Open(resumption_->attached);
 }
 
 void Handshake::Open(const model::Reply& reply) {

@@ -3,12 +3,10 @@
 #ifndef PANDO_ZOOKEEPER_HANDSHAKE_H_
 #define PANDO_ZOOKEEPER_HANDSHAKE_H_
 
-#include <optional>
 #include <string>
 
 #include "jute/records.h"
 #include "zookeeper/connection_context.h"
-#include "zookeeper/contenders.h"
 #include "zookeeper/session.h"
 
 namespace pando::zookeeper {
@@ -34,17 +32,12 @@ class Handshake {
  private:
   // What the pending request is for.
   enum class Phase : uint8_t {
-    kCheckingNodes,       // It looks for ZooKeeper's predefined nodes.
-    kCreating,            // It creates them.
-    kSyncing,             // It brings this server up to date before a session is resumed.
-    kLostWrites,          // It looks for the session of a client that has seen lost writes.
-    kAttaching,           // It opens or resumes the session.
-    kCheckingContenders,  // It checks the locks of a resumed session (contenders.h).
-    kCheckingSession,     // It looks the session up on this server alone, in read-only mode.
-  };
-  struct Resumption {
-    model::Reply attached;
-    ContenderCheck check;
+    kCheckingNodes,    // It looks for ZooKeeper's predefined nodes.
+    kCreating,         // It creates them.
+    kSyncing,          // It brings this server up to date before a session is resumed.
+    kLostWrites,       // It looks for the session of a client that has seen lost writes.
+    kAttaching,        // It opens or resumes the session.
+    kCheckingSession,  // It looks the session up on this server alone, in read-only mode.
   };
 
   void Ask(Phase phase, io::Request request);
@@ -55,7 +48,6 @@ class Handshake {
   // Returns true, and tells the operator, if the client has seen a write that the move lacks.
   bool HasSeenLostWrites() const;
   void OnSynced();
-  void CheckContenders();
   void Open(const model::Reply& reply);
   void StartReadOnly();
   void Accept(model::SessionId session);
@@ -69,7 +61,6 @@ class Handshake {
   std::string password_;
   Phase phase_ = Phase::kCheckingNodes;
   base::Instant asked_at_;
-  std::optional<Resumption> resumption_;
   SessionGrant grant_;
 };
 

@@ -4,8 +4,6 @@
 #include <cstddef>
 #include <variant>
 
-#include "model/machine_version.h"
-
 namespace pando::zookeeper {
 namespace {
 
@@ -16,29 +14,25 @@ constexpr char kApiVersionPath[] = "/keeper/api_version";
 // The API version that preceded the feature flags. It stands for FilteredList and MultiRead.
 constexpr char kApiVersion[] = "2";
 
-struct Feature {
-  size_t bit;  // counted from the highest bit of the first byte
-  uint32_t machine_version_min;
-};
-constexpr Feature kFeatures[] = {
-    {0, 0},                    // FILTERED_LIST
-    {1, 0},                    // MULTI_READ
-    {2, 0},                    // CHECK_NOT_EXISTS
-    {3, 0},                    // CREATE_IF_NOT_EXISTS
-    {4, 0},                    // REMOVE_RECURSIVE
-    {5, 0},                    // MULTI_WATCHES
-    {6, model::kMoveVersion},  // CHECK_STAT
-    {8, 0},                    // CREATE_WITH_STATS
-    {9, model::kMoveVersion},  // TRY_REMOVE
-    {10, 0},                   // LIST_WITH_STAT_AND_DATA
+// The bits of the feature flags, counted from the highest bit of the first byte.
+constexpr size_t kFeatureBits[] = {
+    0,   // FILTERED_LIST
+    1,   // MULTI_READ
+    2,   // CHECK_NOT_EXISTS
+    3,   // CREATE_IF_NOT_EXISTS
+    4,   // REMOVE_RECURSIVE
+    5,   // MULTI_WATCHES
+    6,   // CHECK_STAT
+    8,   // CREATE_WITH_STATS
+    9,   // TRY_REMOVE
+    10,  // LIST_WITH_STAT_AND_DATA
 };
 
-std::string FeatureFlags(uint32_t machine_version) {
+std::string FeatureFlags() {
   std::string flags(2, '\0');
-  for (const Feature& feature : kFeatures) {
-    if (machine_version < feature.machine_version_min) continue;
-    char& byte = flags[feature.bit / 8];
-    byte = static_cast<char>(byte | 1 << (7 - feature.bit % 8));
+  for (const size_t bit : kFeatureBits) {
+    char& byte = flags[bit / 8];
+    byte = static_cast<char>(byte | 1 << (7 - bit % 8));
   }
   return flags;
 }
@@ -79,9 +73,8 @@ bool ReadsKeeperNode(const jute::Request& request) {
          (read->path == kFeatureFlagsPath || read->path == kApiVersionPath);
 }
 
-std::string KeeperNode(const jute::Request& request, uint32_t machine_version) {
-  return std::get<jute::Read>(request).path == kApiVersionPath ? kApiVersion
-                                                               : FeatureFlags(machine_version);
+std::string KeeperNode(const jute::Request& request) {
+  return std::get<jute::Read>(request).path == kApiVersionPath ? kApiVersion : FeatureFlags();
 }
 
 }  // namespace pando::zookeeper

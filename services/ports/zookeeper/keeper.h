@@ -21,8 +21,8 @@ bool IsKeeperExtension(const jute::Request& request);
 
 // Whether the request reads one of the two nodes.
 bool ReadsKeeperNode(const jute::Request& request);
-// Returns its data. Some features need a recent `machine_version`. REQUIRES: ReadsKeeperNode.
-std::string KeeperNode(const jute::Request& request, uint32_t machine_version);
+// Returns its data. REQUIRES: ReadsKeeperNode.
+std::string KeeperNode(const jute::Request& request);
 
 }  // namespace pando::zookeeper
 

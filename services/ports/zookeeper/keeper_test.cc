@@ -2,8 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include "model/machine_version.h"
-
 namespace pando::zookeeper {
 namespace {
 
@@ -29,19 +27,14 @@ TEST(Keeper, RecognizesPartsThatZooKeeperLacks) {
 }
 
 TEST(Keeper, ServesFeatureDetectionNodes) {
-  EXPECT_EQ(KeeperNode(jute::Read{.path = "/keeper/api_version"}, model::kMoveVersion), "2");
+  EXPECT_EQ(KeeperNode(jute::Read{.path = "/keeper/api_version"}), "2");
+  EXPECT_EQ(KeeperNode(jute::Read{.path = "/keeper/feature_flags"}), "\xfe\xe0");
   EXPECT_TRUE(ReadsKeeperNode(jute::Read{.path = "/keeper/feature_flags"}));
   EXPECT_TRUE(ReadsKeeperNode(jute::Read{.type = Opcode::kExists, .path = "/keeper/api_version"}));
   EXPECT_FALSE(ReadsKeeperNode(jute::Read{.path = "/keeper"}));
   EXPECT_FALSE(
       ReadsKeeperNode(jute::Read{.type = Opcode::kGetChildren, .path = "/keeper/api_version"}));
   EXPECT_FALSE(ReadsKeeperNode(jute::Sync{"/keeper/api_version"}));
-}
-
-TEST(Keeper, AnnouncesCheckStatAndTryRemoveOnceAllMembersHaveThem) {
-  const jute::Read flags{.path = "/keeper/feature_flags"};
-  EXPECT_EQ(KeeperNode(flags, model::kMoveVersion - 1), "\xfc\xa0");
-  EXPECT_EQ(KeeperNode(flags, model::kMoveVersion), "\xfe\xe0");
 }
 
 }  // namespace

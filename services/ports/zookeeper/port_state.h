@@ -17,10 +17,8 @@
 #include "io/memory_queue.h"
 #include "io/shared_namespaces.h"
 #include "model/ids.h"
-#include "model/machine_version.h"
 #include "model/move.h"
 #include "model/server_status.h"
-#include "zookeeper/contenders.h"
 #include "zookeeper/namespace_watches.h"
 #include "zookeeper/traffic.h"
 #include "zookeeper/watch_table.h"
@@ -30,12 +28,6 @@ namespace pando::zookeeper {
 struct PortState {
   // Returns an id for a connection, lane or stream, higher than all before.
   uint64_t NextId() { return ++last_id; }
-  // Returns true once the state machine maintains the stand-ins, so that contenders.h is not
-  // needed. The result can be cached, because the version never decreases while the process runs.
-  bool MachineKeepsStandIns() {
-    if (known_version < model::kStandInsVersion) known_version = status().machine_version;
-    return known_version >= model::kStandInsVersion;
-  }
 
   std::function<base::Instant()> now;
   // Returns this many random bytes, for passwords and session ids.
@@ -61,8 +53,6 @@ struct PortState {
   // charged.
   io::MemoryQueue<std::pair<WatcherId, io::Tenant>> waiting_for_room{
       memory, io::MemoryUse::kRequests, /*leaves_reserve=*/true};
-  CheckedConnections checked_connections;
-  uint32_t known_version = 0;  // The state machine has at least this version.
   // The high byte marks the ids of this port. Other adapters use another one (api/server_state.h).
   uint64_t last_id = uint64_t{2} << 56;
 };

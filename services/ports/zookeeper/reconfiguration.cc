@@ -10,7 +10,6 @@
 #include "base/host_name.h"
 #include "model/config_text.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 #include "model/zookeeper.h"
 #include "zookeeper/errors.h"
 
@@ -43,7 +42,7 @@ Member NewLearner(const ListedServer& listed) {
   return member;
 }
 
-// ZooKeeper's "connected and synced". During a rolling upgrade, a follower knows no verdict.
+// ZooKeeper's "connected and synced". A follower may not know the leader's verdict yet.
 bool IsSynced(const model::EnsembleStatus& status, ServerId id) {
   return std::any_of(status.members.begin(), status.members.end(), [&](const auto& row) {
     if (row.id != id) return false;
@@ -54,13 +53,6 @@ bool IsSynced(const model::EnsembleStatus& status, ServerId id) {
 
 bool IsParticipant(const Member& member) {
   return member.role == Member::Role::kVoter || member.becomes_voter;
-}
-
-// A member that has never connected has told no version.
-bool SupportsLaterPromotion(const model::Membership& members) {
-  return std::all_of(members.members.begin(), members.members.end(), [](const Member& member) {
-    return member.version_max == 0 || member.version_max >= model::kSelfRepairVersion;
-  });
 }
 
 // Returns the members to remove, in the order of their removal.
@@ -126,12 +118,10 @@ bool SharesAnAddress(const model::Membership& members) {
 
 // As in ZooKeeper, a majority of the participants must be synced, and those that do not run yet
 // count against it. The synced ones are then a majority of the voters, too.
-ErrorCode CheckParticipants(const model::Membership& next, const model::EnsembleStatus& status,
-                            bool may_promote_later) {
+ErrorCode CheckParticipants(const model::Membership& next, const model::EnsembleStatus& status) {
   size_t participants = 0;
   size_t synced = 0;
   for (const Member& member : next.members) {
-    if (member.becomes_voter && !may_promote_later) return ErrorCode::kNewConfigNoQuorum;
     participants += IsParticipant(member);
     synced += member.role == Member::Role::kVoter && IsSynced(status, member.id);
   }
@@ -151,7 +141,7 @@ ErrorCode PlanChanges(const WantedServers& wanted, const model::Membership& now,
   });
   for (const ListedServer& listed : wanted.joining) PlanOne(listed, status, &next, operations);
   if (SharesAnAddress(next)) return ErrorCode::kBadArguments;
-  const ErrorCode error = CheckParticipants(next, status, SupportsLaterPromotion(now));
+  const ErrorCode error = CheckParticipants(next, status);
   if (error != ErrorCode::kOk) return error;
   std::stable_sort(operations->begin(), operations->end(),
                    [](const auto& a, const auto& b) { return StageOf(a) < StageOf(b); });

@@ -12,7 +12,6 @@
 #include "acl/scheme.h"
 #include "model/config_text.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 #include "model/zookeeper.h"
 
 namespace pando::zookeeper {
@@ -55,8 +54,7 @@ class ReconfigurationTest : public testing::Test {
       now_.members.push_back({.id = ServerId(id),
                               .role = role,
                               .peer_address = absl::StrCat("host", id, ":1"),
-                              .zookeeper_address = absl::StrCat("host", id, ":3"),
-                              .version_max = model::kSelfRepairVersion});
+                              .zookeeper_address = absl::StrCat("host", id, ":3")});
       status_.members.push_back(
           {.id = ServerId(id), .reachable = true, .health = model::Health::kHealthy});
     }
@@ -149,13 +147,11 @@ TEST_F(ReconfigurationTest, LimitsTheParticipants) {
   EXPECT_THAT(Join(Text(4, "participant") + "," + Text(5, "participant")), ElementsAre("-8"));
 }
 
-TEST_F(ReconfigurationTest, NewParticipantsMustRunDuringARollingUpgrade) {
-  now_.members[2].version_max = model::kSelfRepairVersion - 1;
+TEST_F(ReconfigurationTest, WithoutVerdictsAReachableLearnerCountsAsSynced) {
   for (auto& row : status_.members) row.health = model::Health::kUnknown;
   EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("promote 4"));
-  EXPECT_THAT(Join(Text(9, "participant")), ElementsAre("-13"));
   status_.members[3].reachable = false;
-  EXPECT_THAT(Join(Text(4, "participant")), ElementsAre("-13"));
+  EXPECT_THAT(Join(Text(4, "participant")), testing::Not(ElementsAre("promote 4")));
 }
 
 TEST_F(ReconfigurationTest, RefusesChangesThatLoseQuorum) {

@@ -35,9 +35,6 @@ model::OperationResult OwnNode(const std::string& data) {
 }  // namespace
 
 void RequestQueue::OnCompletion(io::Completion&& completion) {
-  if (!giving_way_.empty() && giving_way_.front() == ctx_.lane.answered())
-    return OnGivenWay(completion.reply);
-  if (check_answer_ == ctx_.lane.answered()) return OnCheckStep(completion.reply);
   CHECK(!outstanding_.empty());
   if (!completion.reply.ok() && EndsWith(completion.reply.error)) return;
   Outstanding& entry = outstanding_.front();
@@ -63,14 +60,6 @@ void RequestQueue::OnCompletion(io::Completion&& completion) {
       completion.reply.error.reason != model::Reason::kQuotaExceeded) {
     return Advance();
   }
-  if (entry.request.answers > 0) {
-    entry.created = std::make_unique<model::Reply>(std::move(completion.reply));
-    return;
-  }
-  if (entry.created) {
-    GiveWayIfBehind(completion.reply, entry.created.get());
-    completion.reply = std::move(*entry.created);
-  }
   const Outstanding answered = std::move(entry);
   if (answered.request.own_node && completion.reply.ok()) {
     completion.reply.result = OwnNode(*answered.request.own_node);
@@ -86,8 +75,7 @@ bool RequestQueue::EndsWith(const model::Error& error) {
   } else if (outstanding_.front().request.type == Opcode::kReconfig) {
     return false;  // the reconfiguration decides
   } else if (error.reason == model::Reason::kOverloaded) {
-    // Only a leader of an older release refuses a write that waits for room. Later writes may still
-    // be applied, so the client must not hear that this one has failed.
+    // Later writes may still be applied, so the client must not hear that this one has failed.
     ctx_.Abort("the leader is overloaded, and has refused one of its writes");
   } else if (CodeOf(error.reason) == ErrorCode::kOperationTimeout) {
     GiveUp(absl::StrCat("its request cannot be answered here: ", error.detail));

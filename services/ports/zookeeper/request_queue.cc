@@ -44,7 +44,7 @@ void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
     RefuseReadOnly(header.type, &entry.request);
   } else if (reads_keeper_node) {
     entry.request.type = header.type;
-    entry.request.own_node = KeeperNode(request, ctx_.port->status().machine_version);
+    entry.request.own_node = KeeperNode(request);
     entry.request.answers = 1;
     // Keeps its place in the order of replies.
     core_requests.push_back({model::QueryBody(model::GetRevision{})});
@@ -65,7 +65,6 @@ void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
     CHECK(core_requests.size() == 1);
     ctx_.lane.OnClientRequest();
     Submit(std::move(core_requests.front()));
-    LookAtQueueOfContender(&entry.request);
   }
   ctx_.window.Add(entry.bytes);
   outstanding_.push_back(std::move(entry));

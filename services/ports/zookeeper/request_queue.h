@@ -27,28 +27,22 @@ class RequestQueue {
            size_t bytes);
   // Returns false while the queue is full, or its last request must end before the next begins.
   bool accepts() const {
-    return !closing_ && reconfiguration_ == nullptr && ctx_.lane.answered() >= latch_answer_ &&
-           size() < kOutstandingMax && ctx_.lane.unanswered() < kOutstandingMax;
+    return !closing_ && reconfiguration_ == nullptr && size() < kOutstandingMax &&
+           ctx_.lane.unanswered() < kOutstandingMax;
   }
   // Takes the core's next reply.
   void OnCompletion(io::Completion&& completion);
 
-  // Returns false while the output must wait for a renewal, or for a contender to give way.
+  // Returns false while the output must wait for a renewal.
   bool MayWrite(base::Instant now) const {
-    return session_.lease() == nullptr ||
-           (giving_way_.empty() && session_.lease()->AllowsOutput(now));
+    return session_.lease() == nullptr || session_.lease()->AllowsOutput(now);
   }
-
-  bool gives_way() const { return !giving_way_.empty(); }
 
   // A ping overtakes the requests before it after this time. Clients ping after a third of their
   // timeout, and give up after two thirds.
   base::Duration PingPatience() const { return session_.timeout() / 8; }
   base::Instant pings_overtake_at() const { return pings_overtake_at_; }
   void AnswerWaitingPings();
-
-  // Begins a ContenderCheck if one is due. REQUIRES: the connection has waiting contenders.
-  void CheckStandIns();
 
   size_t size() const { return outstanding_.size(); }
   // Returns true once the client has sent its last request.
@@ -59,8 +53,6 @@ class RequestQueue {
     PendingRequest request;
     base::Instant began;
     size_t bytes = 0;  // its part of the RequestWindow
-    // For the create of a contender: its reply, while the look at its queue is outstanding.
-    std::unique_ptr<model::Reply> created;
   };
 
   // request_queue.cc takes the requests to the core.
@@ -70,19 +62,6 @@ class RequestQueue {
   void Reconfigure(jute::Reconfig request, PendingRequest* pending);
   void SubmitReconfigurationStep();
   void Submit(CoreRequest&& core_request);
-
-  // contender_requests.cc makes the requests of contenders.h.
-  // If the request that was submitted last creates a contender, adds a request that lists its
-  // queue.
-  void LookAtQueueOfContender(PendingRequest* pending);
-  // If the listing `queue` has an older place, makes the new contender give way. If the contender
-  // has to be deleted for that, turns the reply `created` into an error.
-  void GiveWayIfBehind(const model::Reply& queue, model::Reply* created);
-  void OnGivenWay(const model::Reply& reply);
-  void OnCheckStep(const model::Reply& reply);
-  void ContinueCheck();
-  // Submits a request for which the client does not wait, and returns the number of its answer.
-  uint64_t SubmitForContender(io::Request request);
 
   // replies.cc takes the core's answers to the client.
   // Closes the connection, and returns true, if ZooKeeper would not send `error` to a client.
@@ -102,13 +81,6 @@ class RequestQueue {
   Session& session_;
   std::deque<Outstanding> outstanding_;
   std::unique_ptr<Reconfiguration> reconfiguration_;
-  std::vector<uint64_t> giving_way_;  // These are the numbers of the core's answers to GiveWay.
-  std::unique_ptr<ContenderCheck> check_;
-  uint64_t check_answer_ = 0;  // This is the number of the answer for which `check_` waits.
-  // The number of the answer that lists the queue of a new LeaderLatch contender. No further
-  // request is accepted until it has arrived, because a LeaderLatch may list its queue before its
-  // create is answered, and that list must already have the stand-in.
-  uint64_t latch_answer_ = 0;
   base::Instant pings_overtake_at_ = base::kNever;
   bool speaks_keeper_ = false;  // The client has used an extension of keeper.h.
   bool closing_ = false;

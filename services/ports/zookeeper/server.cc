@@ -252,9 +252,6 @@ class Server::Impl : private AdminCommands::Host, private Feed::Reader {
         clients_.SendEvent(firing, batch.revision, frame_);
       }
     }
-    for (const WatcherId id : state_.checked_connections.TakeConcerned(batch)) {
-      clients_.ScheduleFlush(id);
-    }
   }
   void OnCompletion(io::Completion&& completion) override {
     state_.delivered_revision = feed_.delivered_revision();

@@ -32,6 +32,9 @@ struct Binding {
   bool checks_empty = false;
 };
 
+// The help of a flag with which tests make rare events frequent. --help does not list such a flag.
+inline constexpr const char* kOnlyForTests = nullptr;
+
 struct Flag {
   const char* name;
   // This names the value in --help, such as FILE or SIZE. KindOf in settings.cc also uses it to

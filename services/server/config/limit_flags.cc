@@ -50,7 +50,7 @@ std::vector<Flag> LimitFlags(Config& config) {
                     std::chrono::hours(1)),
        "How long a container node stays after its last child is deleted"},
       {"wal-segment-bytes", "SIZE", BindBytes(&config.wal.segment_bytes, 64 * model::kKiB, kTiB),
-       "Size of each file of the write-ahead log. The default is less on a small volume"},
+       kOnlyForTests},
       {"changes-bytes", "SIZE",
        BindBytes(&config.store.states.changes.bytes_max, 64 * model::kKiB, kTiB),
        "Size of the change log, from which watches resume. The default is less on a small volume"},
@@ -59,15 +59,14 @@ std::vector<Flag> LimitFlags(Config& config) {
        "Maximum age of changes in the change log. Its size usually limits it first"},
       {"snapshot-interval", "DURATION",
        BindDuration(&config.store.snapshots.interval, std::chrono::seconds(1), kYear),
-       "Time between snapshots of the whole tree. Skipped if nothing has changed"},
+       kOnlyForTests},
       {"snapshot-wal-bytes", "SIZE",
        BindBytes(&config.store.snapshots.wal_bytes, 64 * model::kKiB, kTiB),
        "Take a snapshot whenever the write-ahead log has grown by this much. The default is less "
        "on a small volume"},
       {"store-interval", "DURATION",
        BindDuration(&config.store.interval, std::chrono::milliseconds(1), std::chrono::minutes(1)),
-       "Time between writes to the tree on disk; longer while many rewrites keep coming. A restart "
-       "applies later changes from the write-ahead log"},
+       kOnlyForTests},
       {"scrub-interval", "DURATION", BindDuration(&config.scrub_interval, base::Duration(0), kYear),
        "Pause between passes of the background check for damaged files in the data directory. 0: "
        "no such check"},

@@ -1,7 +1,6 @@
 // WithdrawalFiles reads the file `withdrawn` from each folder that has a file of trusted CAs. Since
 // `withdrawn` is distributed together with the CAs, a server knows the withdrawals even if it has
-// no data and no leader (docs/decisions/0042). No flag names the file, so that release 0.5.0 can
-// start with the same configuration.
+// no data and no leader (docs/decisions/0042).
 //
 // The class is thread-safe.
 #ifndef PANDO_CONFIG_WITHDRAWAL_FILES_H_

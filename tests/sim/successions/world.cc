@@ -58,7 +58,6 @@ World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
   options.needs_bootstrap = options_.has_id;
   if (options_.has_id) options.cluster = kConfiguredId;
   options.network = &network_;
-  options.machine_version_max = model::kNewestVersion;
   options.wall_offset = hosts_.at(id).clock_error;
   options.host = host;
   options.advertised_host = advertised_host;

@@ -27,6 +27,7 @@ class EnsembleTest : public testing::Test {
  protected:
   // Creates servers 1 to `size` without starting them.
   void Make(uint64_t size) {
+    is_founded_ = false;
     options_.initial.clear();
     for (uint64_t id = 1; id <= size; ++id) options_.initial.emplace_back(id);
     for (uint64_t id = 1; id <= size; ++id) MakeServer(id);
@@ -37,8 +38,20 @@ class EnsembleTest : public testing::Test {
     MakeServer(id);
     options_.initial = std::exchange(options_.join, {});
   }
+  // Starts all servers and, at their first start, founds their ensemble as `pando init` does it.
   void StartAll() {
+    StartAllWithoutBootstrap();
+    if (!options_.needs_bootstrap || std::exchange(is_founded_, true)) return;
+    ASSERT_TRUE(Call(servers_.begin()->first, {.body = io::Bootstrap{}}).value().ok());
+  }
+  void StartAllWithoutBootstrap() {
     for (const auto& [id, server] : servers_) Start(id);
+  }
+  // The servers that are made from now on have no --cluster-id, and found an ensemble by
+  // themselves.
+  void OmitClusterId() {
+    options_.needs_bootstrap = false;
+    options_.cluster = {};
   }
   void Start(uint64_t id) {
     servers_.at(id)->Start();
@@ -126,10 +139,13 @@ class EnsembleTest : public testing::Test {
     return false;
   }
 
+  static constexpr model::ClusterId kId{0xfeed'0000'0000'0002};
   const std::string kToken = std::string(32, 't');
   Schedule schedule_;
   Network network_{&schedule_, base::Rng(1), {}};
-  SimServerOptions options_ = {.network = &network_,
+  SimServerOptions options_ = {.needs_bootstrap = true,
+                               .cluster = kId,
+                               .network = &network_,
                                .on_event = [this](ServerId server, const std::string& event) {
                                  reported_.emplace_back(server, event);
                                }};
@@ -144,6 +160,8 @@ class EnsembleTest : public testing::Test {
     options_.id = ServerId(id);
     servers_[id] = std::make_unique<SimServer>(&schedule_, base::Rng(id), options_);
   }
+
+  bool is_founded_ = false;
 };
 
 }  // namespace pando::sim

@@ -54,10 +54,8 @@ void Guesses::OnAnswered(const ServerView& self, const io::PeerReady& answer) {
   const bool listed = !answer.peer || self.members.Find(answer.peer) != nullptr ||
                       self.flags.initial_membership.Find(answer.peer) != nullptr;
   if (self.cluster || !listed) return;
-  if (!answer.cluster) {
-    has_old_listed_server_ = true;
-  } else if (*answer.cluster) {
-    vouched_.insert(*answer.cluster);
+  if (answer.cluster) {
+    vouched_.insert(answer.cluster);
   } else {
     has_answers_without_cluster_ = true;
   }
@@ -70,7 +68,7 @@ void Guesses::OnAccepted(const ServerView& self, const io::PeerHello& caller) {
 
 bool Guesses::Accepts(const Flags& flags, model::ClusterId cluster) const {
   if (flags.cluster) return model::IsOrReplaces(cluster, flags.cluster);
-  return has_old_listed_server_ || vouched_.contains(cluster) ||
+  return vouched_.contains(cluster) ||
          (lost_cluster_ && model::IsOrReplaces(cluster, lost_cluster_));
 }
 
@@ -78,7 +76,7 @@ bool Guesses::Accepts(const ServerView& self, const io::PeerHello& caller) const
   if (self.origin.is_restored) return true;
   if (caller.cluster && Accepts(self.flags, caller.cluster)) return true;
   if (!self.flags.cluster) {
-    return has_old_listed_server_ || IsListed(self.flags, caller) || self.IsMember(caller);
+    return IsListed(self.flags, caller) || self.IsMember(caller);
   }
   // A bootstrap begins only if the configurations of all listed servers have the same id.
   return !caller.cluster &&

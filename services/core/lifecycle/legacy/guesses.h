@@ -86,9 +86,6 @@ class Guesses {
   model::ClusterId claimed_by_;
   absl::btree_set<model::ClusterId> vouched_;
   bool has_answers_without_cluster_ = false;
-  // A listed server is too old to name its ensemble. This server then accepts any ensemble, or it
-  // could not join one of an earlier release.
-  bool has_old_listed_server_ = false;
 };
 
 }  // namespace pando::lifecycle

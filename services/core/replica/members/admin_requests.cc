@@ -7,9 +7,6 @@
 #include <variant>
 #include <vector>
 
-#include "model/config_text.h"
-#include "replica/members/upgrade_hold.h"
-
 namespace pando::replica {
 namespace {
 
@@ -18,7 +15,6 @@ constexpr base::Duration kAdminTimeout = std::chrono::seconds(10);
 }  // namespace
 
 void AdminRequests::Add(io::Administer request, base::Instant deadline, Responder responder) {
-  if (!AdaptToOlderServers(&request.operation, responder)) return;
   const uint64_t id = ++last_id_;
   Waiting& pending = requests_[id];
   pending = {.request = std::move(request),
@@ -29,48 +25,6 @@ void AdminRequests::Add(io::Administer request, base::Instant deadline, Responde
     pending.member_existed = ctx_.state.machine().membership().Find(remove->id) != nullptr;
   }
   Send(id, pending);
-}
-
-// Rewrites or refuses an operation that the ensemble's machine version does not support. Before
-// kSelfRepairVersion, no learner becomes a voter by itself. Before Listing::kMachineVersion,
-// members also have no listings, and no voter becomes a learner. Returns false if it has answered
-// the request.
-bool AdminRequests::AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder) {
-  auto* const add = std::get_if<io::AddMember>(operation);
-  auto* const change = std::get_if<io::ChangeMember>(operation);
-  if (add != nullptr) add->member.role = model::Member::Role::kLearner;
-  if (ctx_.Supports(model::kSelfRepairVersion)) return true;
-  if (add != nullptr && add->member.becomes_voter) {
-    ctx_.Refuse(responder,
-                {.reason = model::Reason::kInvalidArgument,
-                 .detail = "no learner can become a voter by itself " + UntilUpgraded(ctx_) +
-                           ": add it as a learner, and promote it"});
-    return false;
-  }
-  if (change != nullptr && change->role == io::ChangeMember::Role::kBecomesVoter) {
-    change->role = io::ChangeMember::Role::kVoter;
-  }
-  if (ctx_.Supports(model::Listing::kMachineVersion)) return true;
-  if (add != nullptr) add->member.listing = {};
-  if (change == nullptr) return true;
-  const model::Member* member = ctx_.raft.membership().Find(change->id);
-  const bool demotes = member != nullptr && member->role == model::Member::Role::kVoter &&
-                       change->role == io::ChangeMember::Role::kLearner;
-  const bool moves =
-      member != nullptr && !change->listing.empty() && !model::RunsAt(*member, change->listing);
-  if (demotes || moves) {
-    ctx_.Refuse(responder,
-                {.reason = model::Reason::kInvalidArgument,
-                 .detail = "a member cannot move or give up its vote " + UntilUpgraded(ctx_)});
-    return false;
-  }
-  if (change->role == io::ChangeMember::Role::kVoter) {
-    *operation = io::PromoteMember{change->id};
-    return true;
-  }
-  ctx_.Answer(responder, {},
-              {.revision = ctx_.state.applied(), .result = ctx_.state.machine().membership()});
-  return false;
 }
 
 // If there is no leader, the request is sent once there is one.

@@ -55,7 +55,6 @@ class AdminRequests {
     bool member_existed = false;
   };
 
-  bool AdaptToOlderServers(io::AdminOperation* operation, const Responder& responder);
   void Send(uint64_t id, const Waiting& pending);
   bool IsHandedOver(const Waiting& pending) const;
 

@@ -7,7 +7,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/lineage.h"
-#include "model/machine_version.h"
 
 namespace pando::replica {
 namespace {
@@ -93,10 +92,7 @@ void Bootstrap::Tick() {
     if (ctx_.now() < command.until) return false;
     model::Error error = ctx_.NotServing();
     if (!silent.empty()) {
-      error.detail =
-          "a bootstrap needs all servers of --initial-cluster, with version 0.4.0 or later; no "
-          "answer from " +
-          silent;
+      error.detail = "a bootstrap needs all servers of --initial-cluster; no answer from " + silent;
     }
     ctx_.Refuse(command.responder, std::move(error));
     return true;
@@ -123,9 +119,7 @@ std::string Bootstrap::DescribeSilent() const {
 void Bootstrap::AskOthers(const io::BootstrapRequest& request) {
   next_request_ = ctx_.now() + kBootstrapRequestInterval;
   for (const model::Member& member : ctx_.options.initial_membership.members) {
-    const io::PeerHello* hello = channels_.Of(member.id);
-    if (hello == nullptr || hello->self.version_max < model::kLeaseGraceVersion) continue;
-    ctx_.Enqueue(member.id, request);
+    if (channels_.Of(member.id) != nullptr) ctx_.Enqueue(member.id, request);
   }
 }
 

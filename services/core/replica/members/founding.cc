@@ -198,11 +198,7 @@ void Founding::On(const io::PeerHello& from, const io::Announce& announce) {
 void Founding::On(const io::PeerHello& from, const io::AnnounceReply& reply) {
   if (forming() == nullptr || reply.storage != ctx_.options.storage) return;
   if (!reply.recorded) {
-    // The first release also replies "not recorded" to a server whose list of members differs. Such
-    // a reply is no sign of lost data.
-    const bool counts =
-        ctx_.KnownMembers().Find(from.id) != nullptr && !forming()->Disagrees(from.id);
-    if (!counts) return;
+    if (ctx_.KnownMembers().Find(from.id) == nullptr) return;
     OnDataLost(absl::StrCat("server ", from.id.value()));
     // If that server has a cluster id, the ensemble has existed. This server must then not found
     // another one, even if all the others lose their data too.

@@ -291,8 +291,7 @@ void MembershipChanges::FollowAnnouncements() {
     if (!is_self && hello == nullptr) continue;
     model::Member described = WithAnnouncement(member, is_self ? peers_.Self() : hello->self);
     if (!is_self) described.storage = hello->storage;
-    if (!is_self && !member.storage && hello->wants_vote &&
-        ctx_.Supports(model::kSelfRepairVersion)) {
+    if (!is_self && !member.storage && hello->wants_vote) {
       described.becomes_voter = CheckVoterLimit(member).ok();
     }
     member = std::move(described);

@@ -11,9 +11,8 @@
 #include "model/config_text.h"
 #include "model/limits.h"
 #include "model/lineage.h"
-#include "model/machine_version.h"
 #include "model/mutant.h"
-#include "replica/members/upgrade_hold.h"
+#include "replica/members/version_floor.h"
 
 namespace pando::replica {
 namespace {
@@ -237,10 +236,6 @@ lifecycle::Caller PeerDirectory::CallerOf(const io::PeerHello& hello) const {
   if (const raft::Progress* progress = ctx_.raft.FindProgress(hello.id)) {
     caller.newest_start = progress->start;
   }
-  // A new leader may not know the ensemble's version yet, so only a ready leader rules out a
-  // repair.
-  if (ctx_.IsLeaderReady() && !ctx_.Supports(model::kSelfRepairVersion))
-    caller.no_repair_until = UntilUpgraded(ctx_);
   return caller;
 }
 
@@ -257,8 +252,7 @@ std::optional<Verdict> PeerDirectory::CheckHello(const io::PeerHello& hello) {
 }
 
 bool PeerDirectory::MayReplaceMember(const io::PeerHello& hello) const {
-  return ctx_.Supports(model::kSelfRepairVersion) &&
-         WhyNoReplacement(ctx_.view(), CallerOf(hello)).empty();
+  return WhyNoReplacement(ctx_.view(), CallerOf(hello)).empty();
 }
 
 // Chooses the refusal for a caller that lacks entries which its member has acknowledged. The caller
@@ -303,11 +297,24 @@ void PeerDirectory::OnOpened(io::PeerOpened opened) {
       return ctx_.adapters.peers->Refuse(opened.channel, verdict.refusal, verdict.detail);
     case Verdict::Kind::kAccepted:
     case Verdict::Kind::kRefused:
+      if (hello.self.version_max < ctx_.options.version_floor) return OnOldRelease(opened);
       // These two verdicts may change during a probation, so the caller is judged again when its
       // probation ends.
       ctx_.founded_again.Mutable().erase(hello.id);
       if (!probation_.Add(opened, ctx_.now())) OpenChannel(std::move(opened));
   }
+}
+
+// A caller that this server does not know as a member is no reason to stop.
+void PeerDirectory::OnOldRelease(const io::PeerOpened& opened) {
+  const model::Membership& members = ctx_.KnownMembers();
+  const bool is_known = members.members.empty() || members.Find(opened.hello.id) != nullptr;
+  if (is_known && ctx_.ReachedVersion() < ctx_.options.version_floor) {
+    return StopBelowFloor(ctx_, opened.hello);
+  }
+  ctx_.adapters.peers->Refuse(
+      opened.channel, io::Refusal::kTooOld,
+      absl::StrCat("server ", opened.hello.id.value(), " runs a release before 0.6.0: upgrade it"));
 }
 
 void PeerDirectory::EndProbations() {
@@ -462,13 +469,10 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
     if (ctx_.raft.membership().Find(id) != nullptr ||
         !AsksToJoin(ctx_.view(), CallerOf(channel.hello)))
       continue;
-    // Whether a joiner can become a voter depends on the machine version, which this server may not
-    // know while it is starting.
-    if (channel.hello.wants_vote && !ctx_.serving->readable()) continue;
     model::Member& joiner = joiners.emplace_back(channel.hello.self);
     joiner.id = id;
     joiner.storage = channel.hello.storage;
-    joiner.becomes_voter = channel.hello.wants_vote && ctx_.Supports(model::kSelfRepairVersion);
+    joiner.becomes_voter = channel.hello.wants_vote;
     if (joiner.becomes_voter) joiner.role = model::Member::Role::kLearner;
   }
   return joiners;

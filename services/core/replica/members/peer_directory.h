@@ -138,6 +138,8 @@ class PeerDirectory {
   bool IsInvited(model::ServerId id) const;
   bool MayReplaceMember(const io::PeerHello& hello) const;
   io::Refusal RefusalOfOldCopy(const io::PeerHello& hello) const;
+  // Handles a caller whose release cannot reach the floor (version_floor.h).
+  void OnOldRelease(const io::PeerOpened& opened);
   void OpenChannel(io::PeerOpened opened);
   void WarnOfListing();
 

@@ -39,7 +39,7 @@ void Reports::SendIfDue() {
     report.heard_ns = heard ? found->second.report.sent_ns : 0;
     report.held_ns = heard ? Nanoseconds(ctx_.now() - found->second.at) : 0;
     ctx_.Enqueue(member.id, report);
-    if (ctx_.Supports(model::kSelfRepairVersion)) ctx_.Enqueue(member.id, health_.Report());
+    ctx_.Enqueue(member.id, health_.Report());
   }
 }
 

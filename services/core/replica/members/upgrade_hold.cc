@@ -49,7 +49,7 @@ void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
   // Servers that take over from ZooKeeper all begin with this version, whatever their binaries
   // support, and one that has never started keeps it. No release ends with it, so the way back
   // leads to the oldest binary that has been recorded since.
-  if (reached == model::kMoveVersion) {
+  if (CommonVersion(ctx.raft.membership()) == model::kMoveVersion) {
     reached = std::numeric_limits<uint32_t>::max();
     for (const model::Member& member : ctx.raft.membership().members) {
       if (member.version_max > model::kMoveVersion) reached = std::min(reached, member.version_max);
@@ -58,12 +58,6 @@ void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
   for (model::Member& member : next->members) {
     member.version_max = std::min(member.version_max, reached);
   }
-}
-
-std::string UntilUpgraded(const Context& ctx) {
-  const bool is_held = model::AnyHoldsUpgrades(ctx.raft.membership());
-  return absl::StrCat("until all servers are upgraded",
-                      is_held ? " and `pando finalize-upgrade` has run" : "");
 }
 
 model::Error ChooseFinalVersion(const Context& ctx, const Channels& channels,

@@ -2,9 +2,8 @@
 //
 // Every leader raises the version of the state machine to the highest one that the membership
 // records for all members. So a hold does not forbid that step, but keeps newer versions out of the
-// membership. This also binds leaders that do not hold, and those of releases that know no holds.
-// If such a release found a newer version in every entry after a rollback, it would raise the
-// ensemble to a version that it cannot run.
+// membership. This also binds leaders that do not hold. If the last release found a newer version
+// in every entry after a rollback, it would raise the ensemble to a version that it cannot run.
 //
 // What the binaries really support is in their Hellos, which the final step uses.
 //
@@ -13,7 +12,6 @@
 #define PANDO_REPLICA_MEMBERS_UPGRADE_HOLD_H_
 
 #include <cstdint>
-#include <string>
 
 #include "model/command.h"
 #include "model/membership.h"
@@ -29,9 +27,6 @@ uint32_t CommonVersion(const model::Membership& membership);
 // If a member of `next` holds upgrades, lowers the versions of all its members to the one that the
 // ensemble has reached. A leader applies this to every change of the membership.
 void ApplyUpgradeHold(const Context& ctx, model::Membership* next);
-
-// Returns the end of a message that refuses what needs a newer version, which begins with "until".
-std::string UntilUpgraded(const Context& ctx);
 
 // Sets the version of an administrator's command that declares an upgrade final. Returns an error
 // unless all members are known to support it, or the ensemble runs it already.

@@ -45,7 +45,7 @@ void Forwarding::Send() {
       forward.first = pending->command.number;
       forward.from_oldest = pending == pending_.oldest();
     }
-    forward.commands.push_back(codec::EncodeCommand(pending->command, ctx_.state.version()));
+    forward.commands.push_back(codec::EncodeCommand(pending->command));
     bytes += forward.commands.back().size();
     pending_.Sent();
     if (bytes < model::kForwardBytesMax) continue;

@@ -13,7 +13,6 @@
 #include "admission/session_upkeep.h"
 #include "codec/command.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 #include "model/mutant.h"
 #include "replica/members/upgrade_hold.h"
 
@@ -248,13 +247,12 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
   if (admitted->may_repeat_acl_entries) admission::DropRepeatedAclEntries(&checked->body);
   // A command in a small batch is small. Only commands in large batches are measured.
   if (arrival.batch_bytes <= model::kCommandBytesMax / 4) return {};
-  const size_t bytes_max = model::CommandBytesMax(
-      std::min(ctx_.options.value_bytes_max, model::ValueBytesMax(ctx_.state.machine().version())));
+  const size_t bytes_max = model::CommandBytesMax(ctx_.options.value_bytes_max);
   // A set that is far below the limit is not encoded just to measure it, because encoding copies
   // the data. Its encoding is little more than its path, its data and its caller's identities.
   const bool is_set = std::holds_alternative<model::Set>(command.body);
   if (is_set && admitted->bytes + model::kMiB <= bytes_max) return {};
-  if (codec::EncodeCommand(command, ctx_.state.version()).size() <= bytes_max) return {};
+  if (codec::EncodeCommand(command).size() <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
           .detail = absl::StrCat("the request is over the limit of ", bytes_max, " bytes"),
           .limit = model::LimitKind::kRequestSize};
@@ -317,14 +315,7 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
 bool Requests::PrepareSessionCommand(model::Command* command, const Responder& responder,
                                      Arrival arrival) {
   const machine::Machine& machine = ctx_.state.machine();
-  admission::ClampSessionTimeout(&command->body, machine);
-  if (!machine.Supports(model::kNamespacesVersion)) {
-    if (std::holds_alternative<model::IdentifySession>(command->body)) {
-      ctx_.Answer(responder, command->session, {.revision = machine.applied()});
-      return false;
-    }
-    admission::DropClient(&command->body);
-  }
+  admission::ClampSessionTimeout(&command->body);
   Error error = session_limits_.Check(*command, arrival.by_administrator, machine, pending_);
   if (error.ok()) return true;
   ctx_.Refuse(responder, std::move(error));

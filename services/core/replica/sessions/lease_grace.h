@@ -23,7 +23,6 @@
 
 #include "base/time.h"
 #include "model/command.h"
-#include "model/machine_version.h"
 #include "model/mutant.h"
 #include "replica/applied_state.h"
 
@@ -55,12 +54,10 @@ class LeaseGrace {
   }
 
  private:
-  // Returns the grace that is in the log. Before kLeaseGraceVersion the log has none, and servers
-  // of older releases use their own value, so this server uses its own too.
+  // Returns the grace that is in the log.
   std::chrono::milliseconds Logged(const AppliedState::Summary& state) const {
-    const bool is_logged =
-        state.version >= model::kLeaseGraceVersion && !Is(model::Mutant::kLeaseGraceNotLogged);
-    return is_logged ? std::chrono::milliseconds(state.lease_grace_ms) : own_;
+    if (Is(model::Mutant::kLeaseGraceNotLogged)) return own_;
+    return std::chrono::milliseconds(state.lease_grace_ms);
   }
 
   const std::chrono::milliseconds own_;

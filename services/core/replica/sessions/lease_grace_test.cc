@@ -13,10 +13,8 @@ class LeaseGraceTest : public testing::Test {
   static constexpr base::Duration kLong = std::chrono::seconds(6);
   static constexpr base::Instant kElected{std::chrono::seconds(100)};
 
-  static AppliedState::Summary Logged(base::Duration grace,
-                                      uint32_t version = model::kLeaseGraceVersion) {
-    return {.version = version,
-            .lease_grace_ms = static_cast<uint32_t>(grace / std::chrono::milliseconds(1))};
+  static AppliedState::Summary Logged(base::Duration grace) {
+    return {.lease_grace_ms = static_cast<uint32_t>(grace / std::chrono::milliseconds(1))};
   }
 };
 
@@ -34,13 +32,6 @@ TEST_F(LeaseGraceTest, LeaderWaitsOutItsPredecessorsBeforeItLogsALowerValue) {
   EXPECT_EQ(grace.ForRenewals(Logged(kLong)), kShort);
   EXPECT_FALSE(grace.TakeChange(Logged(kLong), kElected + (kLong - base::Duration(1))));
   EXPECT_EQ(grace.TakeChange(Logged(kLong), kElected + kLong).value().grace_ms, 800U);
-}
-
-TEST_F(LeaseGraceTest, NothingIsLoggedThatOlderServersCannotRead) {
-  LeaseGrace grace(kLong, kElected);
-  const AppliedState::Summary old = Logged(kShort, model::kLeaseGraceVersion - 1);
-  EXPECT_FALSE(grace.TakeChange(old, kElected + kLong));
-  EXPECT_EQ(grace.ForRenewals(old), kLong);
 }
 
 }  // namespace

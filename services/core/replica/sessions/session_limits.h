@@ -1,9 +1,8 @@
 // SessionLimits: refuses a session to a client whose address or identity has too many.
 //
-// From kNamespacesVersion on, the machine counts the sessions of the whole ensemble. This class
-// adds the sessions that this server has admitted and not applied yet. So only sessions that are
-// opened on several servers at the same moment can exceed a limit. A session that moves to another
-// connection is never refused.
+// The machine counts the sessions of the whole ensemble. This class adds the sessions that this
+// server has admitted and not applied yet. So only sessions that are opened on several servers at
+// the same moment can exceed a limit. A session that moves to another connection is never refused.
 //
 // The limits do not apply to administrators, for whom kAdministratorSessions are also reserved.
 //

@@ -82,7 +82,7 @@ class PartTest : public testing::Test {
             .storage = model::StorageId(100 + id),
             .peer_address = absl::StrCat("host", id, ":7401"),
             .version_min = 1,
-            .version_max = 3};
+            .version_max = model::kNewestVersion};
   }
   static io::PeerHello HelloOf(uint64_t id) {
     return {.id = model::ServerId(id),

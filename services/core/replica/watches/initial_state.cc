@@ -140,11 +140,13 @@ class Sink : public io::ScanSink {
     CHECK(codec::DecodeNode(*node->value, &record));
     const bool readable = readable_.Find(record.acl, path) != nullptr;
     if (readable && state_.IsParent(path)) parents_.insert(path);
+    const model::Stat stat = codec::StatOf(record, directory);
     const InitialState::Cover cover =
-        state_.Covers(path, readable, parents_.contains(std::string(model::ParentPath(path))));
+        state_.Covers(path, readable, parents_.contains(std::string(model::ParentPath(path))),
+                      stat.ephemeral_owner);
     if (!cover.covered) return;
     Row row{.path = std::move(path)};
-    if (readable_.MayEnter(row.path)) row.stat = codec::StatOf(record, directory);
+    if (readable_.MayEnter(row.path)) row.stat = stat;
     if (cover.with_data && record.data) row.data = std::string(*record.data);
     part->nodes.push_back(std::move(row));
   }
@@ -159,8 +161,8 @@ class Sink : public io::ScanSink {
 }  // namespace
 
 InitialState::InitialState(std::vector<model::WatchTarget> targets,
-                           std::vector<model::Identity> identities)
-    : targets_(std::move(targets)), identities_(std::move(identities)) {
+                           std::vector<model::Identity> identities, model::SessionId session)
+    : targets_(std::move(targets)), identities_(std::move(identities)), session_(session) {
   // Of equal targets, one that wants data comes first and stays.
   std::sort(targets_.begin(), targets_.end(), [](const auto& a, const auto& b) {
     return std::pair(KeyOf(a), b.with_data) < std::pair(KeyOf(b), a.with_data);
@@ -180,7 +182,8 @@ std::optional<model::WalkResult> InitialState::FromMemory(const machine::Machine
     if (visited > kVisitsMax) return std::nullopt;
     for (Row& row : *some) {
       const Cover cover = Covers(row.path, machine.MayRead(identities_, row.path),
-                                 machine.MayRead(identities_, model::ParentPath(row.path)));
+                                 machine.MayRead(identities_, model::ParentPath(row.path)),
+                                 row.stat.ephemeral_owner);
       if (!cover.covered) continue;
       if (!cover.with_data) row.data.reset();
       if (!acl::MayEnter(*machine.namespaces(), row.path, identities_)) row.stat = {};
@@ -238,16 +241,16 @@ bool InitialState::IsParent(std::string_view path) const {
   return Find(path, Kind::kChildren).has_value();
 }
 
-InitialState::Cover InitialState::Covers(std::string_view path, bool readable,
-                                         bool parent_readable) const {
+InitialState::Cover InitialState::Covers(std::string_view path, bool readable, bool parent_readable,
+                                         model::SessionId owner) const {
   Cover cover;
   const auto add = [&](std::optional<bool> with_data) {
     cover.covered = cover.covered || with_data.has_value();
     cover.with_data = cover.with_data || (with_data.value_or(false) && readable);
   };
   if (parent_readable && path != "/") add(Find(model::ParentPath(path), Kind::kChildren));
+  if (readable || (owner && owner == session_)) add(Find(path, Kind::kNode));
   if (!readable) return cover;
-  add(Find(path, Kind::kNode));
   for (std::string_view above = path; above != "/"; above = model::ParentPath(above)) {
     add(Find(above, Kind::kSubtree));
   }

@@ -25,7 +25,8 @@ namespace pando::replica {
 
 class InitialState {
  public:
-  InitialState(std::vector<model::WatchTarget> targets, std::vector<model::Identity> identities);
+  InitialState(std::vector<model::WatchTarget> targets, std::vector<model::Identity> identities,
+               model::SessionId session = {});
 
   // Returns all covered nodes, parents before their children, or nullopt if they are more than one
   // turn of the core thread should read (kWalkInTurnNodesMax, kWalkInTurnBytesMax).
@@ -58,8 +59,10 @@ class InitialState {
     bool covered = false;
     bool with_data = false;
   };
-  // `readable`: the client may read the node; `parent_readable`: it may read the parent.
-  Cover Covers(std::string_view path, bool readable, bool parent_readable) const;
+  // `readable`: the client may read the node; `parent_readable`: it may read the parent. `owner` is
+  // the session of an ephemeral node, which may watch the node even if it may not read it.
+  Cover Covers(std::string_view path, bool readable, bool parent_readable,
+               model::SessionId owner = {}) const;
 
  private:
   // Returns whether the target wants data; none if there is no such target.
@@ -67,6 +70,7 @@ class InitialState {
 
   std::vector<model::WatchTarget> targets_;  // by path and kind, without repeats
   std::vector<model::Identity> identities_;
+  model::SessionId session_;
 };
 
 }  // namespace pando::replica

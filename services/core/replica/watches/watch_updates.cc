@@ -163,7 +163,7 @@ bool WatchUpdates::Enter(model::StreamId id, const Client& client,
 }
 
 void WatchUpdates::SendInitial(model::StreamId id, Client& client, io::WatchUpdate::Add add) {
-  const InitialState initial(add.targets, client.identities);
+  const InitialState initial(add.targets, client.identities, client.session);
   std::optional<model::WalkResult> all = initial.FromMemory(ctx_.state.machine());
   ctx_.budget.Spend(model::kWalkInTurnNodesMax);
   if (all) {

@@ -7,7 +7,6 @@
 #include "api/errors.h"
 #include "api/identity.h"
 #include "codec/command.h"
-#include "model/machine_version.h"
 
 namespace pando::api {
 namespace {
@@ -22,24 +21,6 @@ model::Error CheckConnection(const CallContext& context, const Caller& caller) {
   if (status.ok()) return {};
   return {.reason = model::Reason::kNoLeader,
           .detail = absl::StrCat("the server has no room for this connection: ", status.message())};
-}
-
-// Refuses a call with a root until every member of the ensemble knows roots: no client may come to
-// rely on a root while some servers would ignore it. GetRoot is exempt, because it asks the core
-// whether the ensemble knows roots.
-model::Error CheckRoot(const CallContext& context) {
-  const ServerState& server = *context.server();
-  PANDO_RETURN_IF_INVALID(context.root()->error());
-  if (server.Supports(model::kNamespacesVersion) ||
-      context.method() == &MethodOf("NamespaceService/GetRoot"))
-    return {};
-  if (!server.serving()) {
-    return {.reason = model::Reason::kNoLeader,
-            .detail = "the server does not know yet whether its ensemble accepts a root"};
-  }
-  return InvalidArgument(
-      "a root (pando-root-bin) needs a newer pandod on every member of the ensemble: finish "
-      "the upgrade");
 }
 
 bool IsPublic(const Method* method, const frontend::AccessPolicy& access) {
@@ -79,7 +60,7 @@ model::Error AuthorizeCaller(const CallContext& context, const v1::RequestHeader
   if (!is_public) PANDO_RETURN_IF_INVALID(CheckRequiredSchemes(options, out->identities));
   if (server->connections()->checks_calls())
     PANDO_RETURN_IF_INVALID(CheckConnection(context, *out));
-  if (context.root() != nullptr) PANDO_RETURN_IF_INVALID(CheckRoot(context));
+  if (context.root() != nullptr) PANDO_RETURN_IF_INVALID(context.root()->error());
   if (out->header.session) out->token_hash = TokenHashOf(context);
   if (context.method()->access != Access::kAdmin || is_public ||
       options.access.IsAdministrator(out->identities)) {

@@ -25,8 +25,7 @@ using model::Reason;
 
 constexpr char kAuth[] = "pando-auth";
 constexpr char kBinaryAuth[] = "pando-auth-bin";
-// The value of pando-auth with which a proxy gives up the identities of its connection. It is not a
-// key of its own, which older servers would ignore: they refuse this as a malformed credential.
+// The value of pando-auth with which a proxy gives up the identities of its connection.
 constexpr char kProxy[] = "proxy";
 constexpr char kSessionToken[] = "pando-session-token-bin";
 constexpr char kClientName[] = "pando-client-name-bin";

@@ -6,7 +6,6 @@
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 #include "pando/v1/namespace.pb.h"
 
 namespace pando::api {
@@ -91,11 +90,6 @@ model::Error ChangeNamespace(UnaryCall* call, const In& in, Out*) {
     body.by_administrator =
         call->server()->options().access.IsAdministrator(call->caller().identities);
   }
-  // Ignore `members` until all servers support the field, just as a server of an older release
-  // does.
-  if constexpr (requires { body.members; }) {
-    if (!call->server()->Supports(model::kOwnedTopNodeVersion)) body.members.clear();
-  }
   call->caller().ForgetHeader();
   return call->Forward(call->CommandOf(std::move(body)));
 }
@@ -144,17 +138,11 @@ model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in
   return call->Forward(call->QueryOf(std::move(list)), write);
 }
 
-// Returns the call's root, if the ensemble knows roots. To find that out, it asks for an empty page
-// of namespaces: the state machine refuses that query until it knows namespaces.
+// The answer does not depend on the state, so a server that is cut off may give it too.
 model::Error GetRoot(UnaryCall* call, const v1::GetRootRequest&, v1::GetRootResponse* out) {
-  // A server that merely lags must not report an unfinished upgrade. Once it knows roots, its
-  // answer never changes, so it may give that answer while it is cut off.
-  call->caller().header.consistency = call->server()->Supports(model::kNamespacesVersion)
-                                          ? io::Consistency::kLocal
-                                          : io::Consistency::kLinearizable;
-  constexpr char kAfterAllPaths[] = {'/' + 1, '\0'};
+  call->caller().header.consistency = io::Consistency::kLocal;
   out->set_root(call->root() == nullptr ? "/" : call->root()->path());
-  return call->Forward(call->QueryOf(model::ListNamespaces{.after = kAfterAllPaths}));
+  return call->Forward(call->QueryOf(model::GetRevision{}));
 }
 
 }  // namespace

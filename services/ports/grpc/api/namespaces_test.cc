@@ -1,5 +1,4 @@
-// What the port itself does about namespaces: the shares of its limits, and roots during an
-// upgrade.
+// What the port itself does about namespaces: the shares of its limits.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -14,7 +13,6 @@
 #include "api/inspection_service.h"
 #include "api/testing/loopback.h"
 #include "io/shared_namespaces.h"
-#include "model/machine_version.h"
 
 namespace pando::api {
 namespace {
@@ -142,38 +140,6 @@ TEST_F(SharedRequests, AStreamLeavesRoomForCallsAndGivesItsShareBackAtItsEnd) {
   contexts_.back().TryCancel();
   Next<io::LaneClosed>();
   EXPECT_EQ(memory_->bytes(io::MemoryUse::kRequests), 0u);
-}
-
-class RootInUpgrade : public Loopback {
- protected:
-  RootInUpgrade() {
-    namespaces_ = std::make_unique<io::SharedNamespaces>();
-    server_->Shutdown(std::chrono::seconds(0));
-    Restart("127.0.0.1:0");
-  }
-
-  grpc::Status GetBelowRoot() {
-    grpc::ClientContext context;
-    context.AddMetadata("pando-root-bin", "/app");
-    v1::GetRequest request;
-    request.set_path("/x");
-    v1::GetResponse response;
-    return tree_->Get(&context, request, &response);
-  }
-};
-
-TEST_F(RootInUpgrade, IsRefusedUntilAllMembersKnowRoots) {
-  EXPECT_THAT(GetBelowRoot().error_message(), testing::HasSubstr("finish the upgrade"));
-  server_->SetServing(false);
-  EXPECT_EQ(ReasonIn(GetBelowRoot()), "NO_LEADER");
-  EXPECT_TRUE(NothingCame());
-
-  namespaces_->PublishVersion(model::kNamespacesVersion);
-  auto status = Async([&] { return GetBelowRoot(); });
-  const io::RequestBatch batch = NextRequests();
-  EXPECT_EQ(BodyOf<model::Get>(batch.requests[0]).path, "/app/x");
-  Answer(batch, {Ok(1)});
-  EXPECT_TRUE(status.get().ok());
 }
 
 TEST(Inspection, WatchesOfOnePortDoNotHideThoseOfTheOther) {

@@ -6,7 +6,6 @@
 
 #include "acl/permission.h"
 #include "api/raw.h"
-#include "model/machine_version.h"
 #include "recipe/claim.h"
 #include "recipe/releaser.h"
 
@@ -91,8 +90,8 @@ model::Error ReleaseClaim(UnaryCall* call, const std::string& path, const std::s
     releaser = std::make_shared<recipe::Releaser>(name, claim.session, claim_id);
   }
   call->TakeRepliesAfterEnd();
-  const bool records = claims_ascend && call->server()->Supports(model::kReleasedClaimVersion);
-  return ContinueRelease(call, releaser, records ? releaser->claim_id() : 0, releaser->Start(), {});
+  return ContinueRelease(call, releaser, claims_ascend ? releaser->claim_id() : 0,
+                         releaser->Start(), {});
 }
 
 }  // namespace pando::api

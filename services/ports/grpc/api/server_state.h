@@ -59,11 +59,6 @@ class ServerState {
   // Counts the calls of NotifyNotServing.
   uint64_t outages() const { return outages_; }
 
-  // Returns true once every member of the ensemble has `feature` (model/machine_version.h).
-  bool Supports(uint32_t feature) const {
-    return options_.namespaces == nullptr || options_.namespaces->Supports(feature);
-  }
-
   // The rest is for the loop.
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }

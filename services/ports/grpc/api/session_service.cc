@@ -19,7 +19,6 @@
 #include "base/wire.h"
 #include "codec/page_token.h"
 #include "model/limits.h"
-#include "model/machine_version.h"
 #include "pando/v1/session.pb.h"
 
 namespace pando::api {
@@ -100,7 +99,7 @@ model::Error OpenSession(UnaryCall* call, const v1::OpenRequest& in, v1::OpenRes
   if (call->caller().header.session)
     return InvalidArgument("header.session_id must be 0: Open creates a new session");
   out->set_token(call->server()->options().random_bytes(model::kTokenBytes));
-  out->set_accepts_shared_data(call->server()->Supports(model::kSharedDataVersion));
+  out->set_accepts_shared_data(true);
   io::Request opening;
   PANDO_RETURN_IF_INVALID(MakeOpenSession(call, in.timeout_ms(), out->token(), &opening));
   return call->Forward(std::move(opening), [out](const model::Reply& reply) {

@@ -29,7 +29,6 @@ inline constexpr char kReadyMetadata[] = "pando-listens";
 // Comes with kReadyMetadata from a server that accepts fragments (fragments.h) and frequent pings.
 inline constexpr char kFragmentsMetadata[] = "pando-fragments";
 // Comes with kReadyMetadata, and has the called server's cluster id as a decimal number, or 0.
-// Servers before 0.4.0 do not send it.
 inline constexpr char kClusterMetadata[] = "pando-cluster";
 // Comes with kReadyMetadata, and is "1" if the called port takes both TLS and plaintext.
 inline constexpr char kTlsOptionalMetadata[] = "pando-tls-optional";
