@@ -21,3 +21,6 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: ./.github/actions/toolchains
       - run: .ci/run
+        env:
+          # A push may follow one that has failed, so it is compared with the commit in .ci/base.
+          BASE: ${{ github.event.pull_request.base.sha }}

@@ -1,4 +1,4 @@
-"""Runs the commands of the manual's pages that use grpcurl, which `make test-go` builds."""
+"""Runs the commands of the manual's pages that use grpcurl, which `make test-long/go` builds."""
 
 import subprocess
 
