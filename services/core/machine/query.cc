@@ -349,8 +349,13 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Ge
   model::StatsResult result;
   for (const std::string& path : get.paths) {
     std::optional<model::Stat>& stat = result.stats.emplace_back();
-    if (!CheckPath(state, path).ok() || !permissions.MayEnter(path)) continue;
-    if (const tree::Node* node = state.tree().Find(path)) stat = node->stat();
+    if (!CheckPath(state, path).ok()) continue;
+    const bool enters = permissions.MayEnter(path);
+    const tree::Node* node = enters ? state.tree().Find(path) : nullptr;
+    if (node != nullptr) stat = node->stat();
+    if (!enters || (node != nullptr && !MayRead(permissions, *node))) {
+      result.hidden.push_back(result.stats.size() - 1);
+    }
   }
   Reply reply;
   reply.result = std::move(result);

@@ -96,8 +96,9 @@ TEST_F(QueryTest, ProbeReturnsStatsOfExistingNodes) {
 // A client that loses access to a node it watches must not be told that the node was deleted.
 TEST_F(QueryTest, ProbeNeedsNoPermission) {
   Create("/a", "data", {.acl = {{0, {"world", "anyone"}}}});
-  const Reply reply = machine_.Query({.identities = {}, .body = model::GetStats{{"/a"}}});
-  EXPECT_TRUE(std::get<model::StatsResult>(reply.result).stats[0]);
+  const Reply reply = machine_.Query({.identities = {}, .body = model::GetStats{{"/b", "/a"}}});
+  EXPECT_TRUE(std::get<model::StatsResult>(reply.result).stats[1]);
+  EXPECT_EQ(std::get<model::StatsResult>(reply.result).hidden, std::vector<size_t>{1});
 }
 
 }  // namespace

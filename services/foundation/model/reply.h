@@ -183,6 +183,9 @@ struct CountResult {
 
 struct StatsResult {
   std::vector<std::optional<Stat>> stats;  // none: there is no such node
+  // The ascending positions of the nodes that the caller may not read, and of the paths in the
+  // namespaces of others.
+  std::vector<size_t> hidden = {};
   friend bool operator==(const StatsResult&, const StatsResult&) = default;
 };
 

@@ -75,6 +75,21 @@ TEST_F(ConnectionTest, RestoredWatchesReportMissedChanges) {
   EXPECT_EQ(state_.watches.watches(), 5u);
 }
 
+TEST_F(ConnectionTest, RestoredWatchesShowNoChangeOfAnUnreadableNode) {
+  Open();
+  Send(jute::kSetWatchesXid, jute::SetWatches{.relative_zxid = 100,
+                                              .data = {"/changed", "/same"},
+                                              .exist = {"/came"},
+                                              .child = {"/grown"}});
+  const model::Stat changed{.modify_revision = model::Revision(101),
+                            .children_revision = model::Revision(101)};
+  Answer({.result = model::StatsResult{{changed, model::Stat(), changed, changed}, {0, 1, 2, 3}}},
+         200);
+  for (const Frame& frame : Receive()) EXPECT_NE(frame.xid, jute::kNotificationXid);
+  EXPECT_TRUE(state_.watches.Has("/same", 2, kId));
+  EXPECT_EQ(state_.watches.watches(), 1U);
+}
+
 TEST_F(ConnectionTest, WatchesAreAddedCheckedAndRemoved) {
   Open();
   const auto error_of = [&](const jute::Request& request) {

@@ -75,7 +75,8 @@ model::Reason SetReadWatch(ConnectionContext& ctx, Opcode type, const std::strin
 }
 
 // Restores the watches of a client that has reconnected. Sends an event for each node that has
-// changed since the client's last zxid, as far as its Stat shows, and watches the others again.
+// changed since the client's last zxid, as far as its Stat shows, and watches the others again. As
+// in ZooKeeper, the event of a node that the client may not read is dropped, and its watch is gone.
 //
 // The protocol cannot say that a namespace refuses a watch. Such a watch reports a change, whatever
 // has happened: the application reads again, and gets the error. A deletion would be believed.
@@ -87,10 +88,13 @@ bool RestoreWatches(ConnectionContext& ctx, const PendingRequest& pending,
   const auto seen =
       model::Revision(static_cast<uint64_t>(std::max<int64_t>(asked.relative_zxid, 0)));
   bool fits = true;
-  const auto restore = [&](Kind kind, const std::string& path, std::optional<EventType> missed) {
+  const auto restore = [&](Kind kind, const std::string& path, std::optional<EventType> missed,
+                           bool is_refused = false) {
     const EventType change =
         kind == Kind::kChildren ? EventType::kNodeChildrenChanged : EventType::kNodeDataChanged;
-    if (!acl::MayEnter(ctx.port->namespaces.namespaces(), path, ctx.identities)) missed = change;
+    if (is_refused || !acl::MayEnter(ctx.port->namespaces.namespaces(), path, ctx.identities)) {
+      missed = change;
+    }
     // No node has a longer path.
     if (!missed && fits && path.size() <= model::kPathBytesMax) {
       const model::Reason reason = AddWithinLimits(ctx, kind, path, /*restored=*/true);
@@ -101,25 +105,30 @@ bool RestoreWatches(ConnectionContext& ctx, const PendingRequest& pending,
     jute::AppendEvent(*missed, path, -1, ctx.output.text());
     ctx.stats.CountSent();
   };
+  const auto& nodes = std::get<model::StatsResult>(reply.result);
+  size_t next = 0;
+  // `missed_of` returns the event that the client has missed, given the node's present Stat.
+  const auto restore_each = [&](Kind kind, const std::vector<std::string>& paths, auto missed_of) {
+    for (const std::string& path : paths) {
+      const bool is_hidden = std::ranges::binary_search(nodes.hidden, next);
+      const std::optional<model::Stat>& now = nodes.stats[next++];
+      const std::optional<EventType> missed = missed_of(now);
+      if (!(is_hidden && now && missed)) restore(kind, path, missed, is_hidden && !now);
+    }
+  };
   const auto when = [](bool happened, EventType type) {
     return happened ? std::optional(type) : std::nullopt;
   };
-  auto stat = std::get<model::StatsResult>(reply.result).stats.begin();
-  for (const std::string& path : asked.data) {
-    const std::optional<model::Stat>& now = *stat++;
-    restore(Kind::kData, path,
-            now ? when(now->modify_revision > seen, EventType::kNodeDataChanged)
-                : EventType::kNodeDeleted);
-  }
-  for (const std::string& path : asked.exist) {
-    restore(Kind::kData, path, when((stat++)->has_value(), EventType::kNodeCreated));
-  }
-  for (const std::string& path : asked.child) {
-    const std::optional<model::Stat>& now = *stat++;
-    restore(Kind::kChildren, path,
-            now ? when(now->children_revision > seen, EventType::kNodeChildrenChanged)
-                : EventType::kNodeDeleted);
-  }
+  restore_each(Kind::kData, asked.data, [&](const auto& now) {
+    return now ? when(now->modify_revision > seen, EventType::kNodeDataChanged)
+               : EventType::kNodeDeleted;
+  });
+  restore_each(Kind::kData, asked.exist,
+               [&](const auto& now) { return when(now.has_value(), EventType::kNodeCreated); });
+  restore_each(Kind::kChildren, asked.child, [&](const auto& now) {
+    return now ? when(now->children_revision > seen, EventType::kNodeChildrenChanged)
+               : EventType::kNodeDeleted;
+  });
   for (const std::string& path : asked.persistent) restore(Kind::kPersistent, path, std::nullopt);
   for (const std::string& path : asked.persistent_recursive) {
     restore(Kind::kRecursive, path, std::nullopt);

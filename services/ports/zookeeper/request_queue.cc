@@ -130,7 +130,7 @@ void RequestQueue::Submit(CoreRequest&& core_request) {
     const model::SessionId session =
         session_.grant().read_only ? model::SessionId() : session_.grant().id;
     auto& read = request.body.emplace<model::Query>();
-    read.identities = core_request.as_super ? model::Identities{acl::kSuper} : ctx_.identities;
+    read.identities = ctx_.identities;
     read.session = session;
     read.body = std::move(*query);
     read.attachment = session_.grant().attachment;

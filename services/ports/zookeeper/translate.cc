@@ -326,8 +326,6 @@ void Translator::operator()(jute::SetWatches& in) {
   }
   pending_->parts->watches = std::move(in);
   AddRequest(std::move(probe));
-  // Otherwise a node in a namespace of others would look deleted.
-  core_requests_->back().as_super = true;
 }
 
 }  // namespace

@@ -22,7 +22,6 @@ struct CoreRequest {
   std::variant<model::CommandBody, model::QueryBody> body;
   // Queries only.
   bool linearizable = false;
-  bool as_super = false;  // the connection decides what its client may see of the reply
 };
 
 // What is kept of a request until it is answered, in order to create its reply.
