@@ -303,8 +303,8 @@ class Ensemble:
 def help_of(*command):
     """Returns the command's --help, with each default as KIND=DEFAULT.
 
-    The CLI11 of Debian 12 writes that for the pandod of releases up to 0.5.0, and newer ones write
-    KIND [DEFAULT]. Today's pandod has "(default DEFAULT)" in the flag's description."""
+    The CLI11 of Debian 12 writes that, and newer ones write KIND [DEFAULT]. pandod has
+    "(default DEFAULT)" in the flag's description."""
     text = subprocess.check_output([*command, "--help"], text=True, env=clean_environment())
     if command[0] == PANDOD:
         text = re.sub(r"^(  --\S+ \S+)(\s+.*) \(default (\S+)\)", r"\1=\3\2", text, flags=re.M)

@@ -114,6 +114,15 @@ class EachWatch:
         self.assertEqual(len(events_of([*parts, last])), 5)
         self.assertLessEqual(max(part.ByteSize() for part in [*parts, last]), 3 * MIB)
 
+    def test_initial_state_has_an_own_ephemeral_node_that_is_unreadable(self):
+        in_session = self.open_session()[1]
+        own = f"{self.path}/own"
+        in_session.ask("Tree.Create", path=own, data=b"secret", acl=NOBODY_READS,
+                       kind="NODE_KIND_EPHEMERAL")
+        call = self.watch(in_session, targets=[target(own, with_data=True)], send_initial=True)
+        nodes = self.initial_of(call.until(self.start_of))
+        self.assertEqual([(node.path, node.data) for node in nodes], [(own, b"")])
+
     def test_initial_state_has_parents_first_and_is_followed_by_every_later_change(self):
         names = ["a", "a/x", "a/y", "b", "b/z"]
         for name in names:

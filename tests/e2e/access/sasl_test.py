@@ -118,7 +118,7 @@ class Users(SaslCase):
         self.assertNotIn("-secret", self.pandod.log(last=0))
 
     def test_can_come_from_a_pipe_as_windows_saves_them(self):
-        (self.folder / "saved").write_bytes(JAAS.replace("\n", "\r\n").encode("utf-16"))
+        (self.folder / "saved").write_bytes(JAAS.replace("\n", "\r\n").encode("utf-8-sig"))
         pipe = self.popen(["cat", self.folder / "saved"], stdout=-1).stdout
         self.pandod = self.server("--sasl-users=-").start(stdin=pipe)
         self.pandod.process.send_signal(signal.SIGHUP)

@@ -71,8 +71,7 @@ class Growth(takeover_test.Case):
                                        check=False).returncode == 0, "three voters")
         first.stop()
         self.assert_serve_the_tree(*others)
-        # Release 0.3.0 opened the peer port without --listen-peer, so the systemd unit of such a
-        # server may lack that flag.
+        # A server that has other members opens its peer port without --listen-peer, too.
         first.spawn()
         self.assert_serve_the_tree(first)
         self.assertIn('"name": "peer"', first.http("/diagnostics")[1])

@@ -129,7 +129,7 @@ class Certificates(ReloadTest):
     def test_files_from_windows_and_a_key_from_a_pipe(self):
         # The certificate's file also has a key, which is not the one to use.
         text = self.file("client.key").read_text() + self.file("server.crt").read_text()
-        self.file("own.crt").write_bytes(text.replace("\n", " \r\n\r\n").encode("utf-16"))
+        self.file("own.crt").write_bytes(text.replace("\n", " \r\n\r\n").encode("utf-8-sig"))
         reader, writer = os.pipe()
         self.addCleanup(os.close, reader)
         key = self.file("server.key").read_text()
