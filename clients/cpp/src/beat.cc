@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "silence_limit.h"
+
 namespace pando::client {
 namespace {
 
@@ -18,8 +20,13 @@ constexpr milliseconds kNoLeaderMax{1'000};
 }  // namespace
 
 Beat::Beat(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
+           absl::AnyInvocable<void(const v1::ResponseHeader&)> renewed,
            absl::AnyInvocable<void(absl::Status)> end)
-    : channel_(channel), loop_(loop), lease_(lease), end_(std::move(end)) {
+    : channel_(channel),
+      loop_(loop),
+      lease_(lease),
+      renewed_(std::move(renewed)),
+      end_(std::move(end)) {
   Open();
 }
 
@@ -38,7 +45,11 @@ void Beat::Open() {
 }
 
 void Beat::Ended(absl::Status why) {
-  if (!ShouldReopen(why)) return end_(std::move(why));
+  // Behind a proxy, this stream can reach another server than the Pipeline, which has not heard of
+  // the session yet, or ends the stream when it hears of the attachment. If the session has really
+  // moved, the Pipeline ends too.
+  const Reason reason = ReasonOf(why);
+  if (reason != Reason::kBehind && reason != Reason::kSessionMoved) return end_(std::move(why));
   next_ = loop_->After(kReopenPause, [this] { Open(); });
 }
 
@@ -49,8 +60,8 @@ void Beat::Cancel() {
 
 void Beat::Send() {
   due_ = true;
-  next_ = loop_->After(lease_->timeout() / kAnswerTimeoutDivisor,
-                       [this] { end_(NoServer("the server does not answer")); });
+  AwaitAnswer(loop_, &next_, lease_->timeout() / kAnswerTimeoutDivisor,
+              [this] { end_(NoServer("the server does not answer")); });
   Write();
 }
 
@@ -70,6 +81,7 @@ void Beat::Answered(const v1::KeepAliveResponse& response) {
       leader_lost_.reset();
       lease_->Renew(sent_, milliseconds(response.time_left_ms()));
       next_ = loop_->After(lease_->timeout() / kBeatsPerTimeout, [this] { Send(); });
+      renewed_(response.header());
       return;
     case v1::SESSION_STATE_EXPIRED:
       end_(Lost("the session is over"));

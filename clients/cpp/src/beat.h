@@ -18,8 +18,10 @@ namespace pando::client {
 
 class Beat final {
  public:
-  // `end` is called if the server fails or the session has expired.
+  // `renewed` gets the header of each answer that renews the session. `end` is called if the server
+  // fails or the session has expired.
   Beat(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
+       absl::AnyInvocable<void(const v1::ResponseHeader&)> renewed,
        absl::AnyInvocable<void(absl::Status)> end);
 
   void Cancel();
@@ -35,6 +37,7 @@ class Beat final {
   const std::shared_ptr<grpc::Channel> channel_;
   Loop* const loop_;
   Lease* const lease_;
+  absl::AnyInvocable<void(const v1::ResponseHeader&)> renewed_;
   absl::AnyInvocable<void(absl::Status)> end_;
   std::shared_ptr<Stream<grpc::ClientAsyncReaderWriter<v1::KeepAliveRequest, v1::KeepAliveResponse>,
                          v1::KeepAliveResponse>>

@@ -57,13 +57,6 @@ class SharedFactory final : public grpc::experimental::ClientInterceptorFactoryI
 
 }  // namespace
 
-std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint,
-                                           const std::optional<Tls>& tls,
-                                           std::chrono::milliseconds connect_timeout,
-                                           bool has_session) {
-  return OpenChannel(Address{endpoint}, tls, connect_timeout, has_session, {});
-}
-
 std::shared_ptr<grpc::Channel> OpenChannel(const Address& address, const std::optional<Tls>& tls,
                                            std::chrono::milliseconds connect_timeout,
                                            bool has_session, const Interceptors& interceptors) {
@@ -80,6 +73,8 @@ std::shared_ptr<grpc::Channel> OpenChannel(const Address& address, const std::op
   } else {
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIME_MS, kPingIntervalMs);
     arguments.SetInt(GRPC_ARG_KEEPALIVE_TIMEOUT_MS, kPingTimeoutMs);
+    // gRPC 1.83 waits this long for a ping's answer, whatever the timeout above says.
+    arguments.SetInt("grpc.http2.ping_timeout_ms", kPingTimeoutMs);
     arguments.SetInt(GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0);
   }
   arguments.SetInt(GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1);

@@ -6,12 +6,11 @@
 #include <utility>
 #include <vector>
 
-#include "absl/strings/ascii.h"
-#include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
 #include "access.h"
 #include "calls.h"
 #include "errors.h"
+#include "own_node.h"
 #include "pando/v1/election.grpc.pb.h"
 #include "pando/v1/lock.grpc.pb.h"
 #include "text.h"
@@ -22,15 +21,6 @@ namespace {
 
 // How often a holder reads its node if it cannot watch it.
 constexpr std::chrono::milliseconds kPollInterval{500};
-
-// Returns true for a path that ends in "session-" and 16 hexadecimal digits.
-bool IsPlaceOfSession(const std::string& path) {
-  constexpr size_t kDigits = 16;
-  if (path.size() < kDigits) return false;
-  const auto is_digit = [](char c) { return absl::ascii_isxdigit(static_cast<unsigned char>(c)); };
-  return absl::EndsWith(path.substr(0, path.size() - kDigits), "/session-") &&
-         std::all_of(path.end() - kDigits, path.end(), is_digit);
-}
 
 // Converts a server's answer to Lock or Campaign. Only a TIMEOUT that is not retriable says that
 // others hold the lock. Any other TIMEOUT, and an error of the server's own reads, says nothing
@@ -69,9 +59,6 @@ absl::Status Claim::Acquire(bool on_successor) {
   if (absl::Status status = core_->MayBlock(); !status.ok()) return status;
   if (options_.timeout && options_.timeout->count() < 0) return Invalid("the timeout is negative");
   if (mode_ && mode_->shared && mode_->permits) return Invalid("a shared lock has no permits");
-  if (options_.per_session && mode_ && (mode_->shared || mode_->permits)) {
-    return Invalid("per_session is for exclusive locks only");
-  }
   if (!IsUtf8(name_)) return Invalid("the path is not UTF-8");
   if (options_.stop.stop_requested()) return Cancelled();
   if (options_.timeout) deadline_ = Loop::Clock::now() + std::min(*options_.timeout, kTimeoutMax);
@@ -126,8 +113,7 @@ std::stop_token Claim::lost() {
 
 void Claim::Wait() {
   if (core_->has_ended()) return Fail(core_->end());
-  if (!options_.per_session) id_ = core_->NewClaimId();
-  InheritPlace();
+  id_ = core_->NewClaimId();
   ownership_path_.clear();
   attempts_count_ = 0;
   if (!mode_) return Wait(&v1::ElectionService::Stub::PrepareAsyncCampaign, v1::CampaignRequest());
@@ -182,11 +168,6 @@ void Claim::Wait(internal::UnaryMethod<Stub, Request, Response> method, Request 
 void Claim::Granted(const std::string& ownership_path, int64_t fencing_token) {
   ownership_path_ = ownership_path;
   fencing_token_ = fencing_token;
-  if (id_ != 0 && IsPlaceOfSession(ownership_path_)) {
-    return Fail(
-        MakeError(Reason::kUnimplemented, absl::StatusCode::kUnimplemented,
-                  "this server is too old for this kind of lock: upgrade the servers first"));
-  }
   Watch();
 }
 
@@ -206,6 +187,9 @@ void Claim::Watch() {
       if (event.kind() == v1::EVENT_KIND_DELETED && is_current()) Gone();
     }
   };
+  watch_->on_stalled = [this, is_current] {
+    if (is_current()) Check();
+  };
   watch_->on_end = [this, is_current](const absl::Status& why) {
     if (!is_current()) return;
     if (ReasonOf(why) == Reason::kCompacted) return Watch();
@@ -218,15 +202,10 @@ void Claim::Watch() {
                      if (!is_current()) return;
                      if (ReasonOf(status) == Reason::kPermissionDenied) return Fail(status);
                      if (!status.ok()) return Poll();
-                     // The initial state also omits a place that the session may not read. The
-                     // watch reports the deletion of such a place all the same.
-                     if (watch->initial.empty()) {
-                       return Read([this, is_current] {
-                         if (is_current()) Confirmed();
-                       });
-                     }
-                     if (watch->initial.front().stat().create_revision() != fencing_token_)
+                     if (watch->initial.empty() ||
+                         watch->initial.front().stat().create_revision() != fencing_token_) {
                        return Gone();
+                     }
                      Confirmed();
                    });
 }
@@ -234,25 +213,19 @@ void Claim::Watch() {
 void Claim::Poll() {
   if (core_->has_ended()) return Fail(core_->end());
   core_->Unwatch(std::exchange(watch_, nullptr));
-  Read([self = shared_from_this()] {
-    self->Confirmed();
-    self->core_->After(kPollInterval, [self] { self->Watch(); });
+  Check();
+  core_->After(kPollInterval, [self = shared_from_this(), id = id_] {
+    if (self->id_ == id) self->Watch();
   });
 }
 
-void Claim::Read(Loop::Task exists) {
-  auto read = [self = shared_from_this(), token = fencing_token_,
-               exists = std::move(exists)](const absl::StatusOr<v1::GetResponse>& node) mutable {
-    // The watch may have reported a deletion meanwhile.
-    if (self->stopped_ || self->ownership_path_.empty() || self->fencing_token_ != token) return;
-    if (node.ok() ? node->stat().create_revision() != self->fencing_token_
-                  : ReasonOf(node.status()) == Reason::kNoNode) {
-      return self->Gone();
-    }
-    if (self->core_->has_ended()) return self->Fail(self->core_->end());
-    exists();
-  };
-  SubmitStat(core_.get(), ownership_path_, std::move(read), {});
+void Claim::Check() {
+  CheckOwnNode(core_.get(), ownership_path_, fencing_token_,
+               [self = shared_from_this(), id = id_](bool exists) {
+                 // The watch may have reported a deletion meanwhile.
+                 if (self->stopped_ || self->id_ != id) return;
+                 exists ? self->Confirmed() : self->Gone();
+               });
 }
 
 void Claim::Confirmed() {
@@ -305,21 +278,12 @@ void Claim::Stop() {
 }
 
 void Claim::MakeWay(Core::Done done) {
-  if (options_.per_session && !has_left_) {
-    InheritPlace();
-    core_->leaving_claims()[name_] = weak_from_this();
-  }
   Leave([this, self = shared_from_this(), done = std::move(done)](const absl::Status& status) {
     // A claim that was never let into the queue has no place to leave. Repeating its request would
     // add one more endless retry for each attempt of a client that has no access.
-    const bool may_have_place =
-        (!was_refused_entry_ || has_inherited_place_) && ReasonOf(status) != Reason::kInvalidPath;
-    if (status.ok() || core_->has_ended() || !may_have_place) {
-      const auto leaving = core_->leaving_claims().find(name_);
-      if (leaving != core_->leaving_claims().end() && leaving->second.lock() == self) {
-        core_->leaving_claims().erase(leaving);
-      }
-    } else if (!std::exchange(is_repeat_scheduled_, true)) {
+    const bool may_have_place = !was_refused_entry_ && ReasonOf(status) != Reason::kInvalidPath;
+    const bool is_over = status.ok() || core_->has_ended() || !may_have_place;
+    if (!is_over && !std::exchange(is_repeat_scheduled_, true)) {
       core_->After(Access::kRetryPause, [self] {
         self->is_repeat_scheduled_ = false;
         self->MakeWay();
@@ -327,15 +291,6 @@ void Claim::MakeWay(Core::Done done) {
     }
     if (done) done(status);
   });
-}
-
-void Claim::InheritPlace() {
-  if (!options_.per_session) return;
-  const auto leaving = core_->leaving_claims().extract(name_);
-  const std::shared_ptr<Claim> earlier = leaving ? leaving.mapped().lock() : nullptr;
-  if (earlier == nullptr || earlier.get() == this) return;
-  earlier->has_left_ = true;
-  has_inherited_place_ = true;
 }
 
 void Claim::Leave(Core::Done done) {

@@ -61,11 +61,10 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   template <class Stub, class Request, class Response>
   void Wait(internal::UnaryMethod<Stub, Request, Response> method, Request request);
   void Granted(const std::string& ownership_path, int64_t fencing_token);
-  // Watches the node, and reads it where a watch is not possible.
+  // Watches the node, and checks it while the watch is refused or its stream has stalled.
   void Watch();
   void Poll();
-  // Reads the node, and calls `exists` unless the place is gone or the claim has stopped.
-  void Read(Loop::Task exists);
+  void Check();
   void Confirmed();
   // The node no longer exists.
   void Gone();
@@ -75,10 +74,6 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   // Leaves the queue, and passes the first answer to `done`. The session's heartbeats would keep
   // the place alive, so the request is repeated until it succeeds or the session ends.
   void MakeWay(Core::Done done = nullptr);
-  // With per_session, all claims of a name share one place. This takes the place over from an
-  // earlier claim that is still trying to leave it. Otherwise that claim's next attempt would
-  // release the place while this claim uses it.
-  void InheritPlace();
   // Stops waiting and watching.
   void Stop();
   void Leave(Core::Done done);
@@ -97,10 +92,9 @@ class Claim final : public std::enable_shared_from_this<Claim> {
   std::shared_ptr<Subscription> watch_;
   bool was_held_ = false;
   bool stopped_ = false;
-  bool has_left_ = false;   // a server has confirmed it, or a later claim has inherited the place
-  int attempts_count_ = 0;  // of Lock or Campaign with id_
-  bool was_refused_entry_ = false;  // a server has refused the only attempt
-  bool has_inherited_place_ = false;
+  bool has_left_ = false;             // a server has confirmed it
+  int attempts_count_ = 0;            // of Lock or Campaign with id_
+  bool was_refused_entry_ = false;    // a server has refused the only attempt
   bool is_repeat_scheduled_ = false;  // a repetition of MakeWay is pending
   Outcome acquired_;
   std::atomic<bool> released_{false};

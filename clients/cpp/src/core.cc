@@ -182,7 +182,11 @@ void Core::Connect(milliseconds pause, Search::Using credentials) {
         *channel, loop_, &lease_, &backlog_, &watches_, &pipeline_silence_,
         Link::Handlers{.attached = [this] { Attached(); },
                        .ended = [this](const absl::Status& why) { Ended(why); },
-                       .denied = [this] { OnDenied(); }});
+                       .denied = [this] { OnDenied(); },
+                       .stalled =
+                           [this] {
+                             if (!is_behind_.exchange(true)) AwaitWatches();
+                           }});
     silence_ = loop_->After(timeout, [this, timeout] { attempt_->Fail(Silent(timeout)); });
     Enter();
   };
@@ -322,12 +326,14 @@ void Core::Attached() {
   }
   if (closing_) SendClose();
   link_->Serve();
-  if (is_behind_) {
-    v1::ResponseHeader attached;
-    attached.set_revision(lease_.revision());
-    link_->Hold(attached, [this] { is_behind_ = false; });
-  }
+  if (is_behind_) AwaitWatches();
   for (const auto& call : std::set(calls_)) call->Linked(link_);
+}
+
+void Core::AwaitWatches() {
+  v1::ResponseHeader known;
+  known.set_revision(lease_.revision());
+  link_->Hold(known, [this] { is_behind_ = false; });
 }
 
 void Core::Ended(const absl::Status& why) {

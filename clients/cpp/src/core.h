@@ -13,7 +13,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -42,8 +41,6 @@
 #include "watches.h"
 
 namespace pando::client {
-
-class Claim;
 
 class Core final : public std::enable_shared_from_this<Core> {
  public:
@@ -77,12 +74,12 @@ class Core final : public std::enable_shared_from_this<Core> {
 
   const Options& options() const { return options_; }
   int64_t id() const { return lease_.id(); }
-  bool shares_data() const { return lease_.shares_data(); }
   std::chrono::milliseconds timeout() const { return lease_.timeout(); }
   std::chrono::milliseconds time_left() const;
   bool has_ended() const { return has_ended_; }
-  // True from a suspension until the watches have the events that they missed.
-  bool is_behind() const { return is_behind_; }
+  // True from a suspension, or a stall of the stream of the watches, until the watches have the
+  // events that they missed, and once the session may have ended.
+  bool is_behind() const { return is_behind_ || time_left().count() == 0; }
   // The result of all calls after the end. REQUIRES: has_ended().
   const absl::Status& end() const { return end_; }
   const Acl& default_acl() const { return default_acl_; }
@@ -106,8 +103,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   Succession& succession() { return succession_; }
   OwnHolds& own_holds() { return own_holds_; }
   int64_t NewClaimId() { return ++last_claim_id_; }
-  // The claims with WaitOptions::per_session that are trying to leave their places, by name.
-  std::map<std::string, std::weak_ptr<Claim>>& leaving_claims() { return leaving_claims_; }
+  // Null while the session has no server.
+  Link* link() { return link_; }
   void Log(absl::LogSeverity severity, const std::string& text);
   // Returns why the session has no server, or "" if it has one.
   std::string Problem();
@@ -142,6 +139,8 @@ class Core final : public std::enable_shared_from_this<Core> {
   void OpenSession();
   void Attach();
   void Attached();
+  // Clears is_behind_ once the watches have all events that the session knows of.
+  void AwaitWatches();
   // `why` is OK for a Move.
   void Ended(const absl::Status& why);
   // Returns `why` with the dates of the client's certificate if those may have caused it. A server
@@ -175,7 +174,6 @@ class Core final : public std::enable_shared_from_this<Core> {
   Succession succession_;
   OwnHolds own_holds_;
   int64_t last_claim_id_ = 0;
-  std::map<std::string, std::weak_ptr<Claim>> leaving_claims_;
   std::set<std::shared_ptr<RepeatedCall>> calls_;
   int waiting_calls_count_ = 0;
   absl::AnyInvocable<void(absl::Status)> opened_;  // null: it was called

@@ -49,6 +49,9 @@ absl::StatusOr<std::string> ReadCredentialsFile(const std::string& path) {
   }
   if (std::ferror(file.get()) != 0) return unreadable();
   if (text.empty()) return Invalid(path + ": the file is empty");
+  if (const std::string wrong = CheckFileText(text); !wrong.empty()) {
+    return Invalid(absl::StrCat(path, ": ", wrong));
+  }
   return text;
 }
 

@@ -6,7 +6,6 @@
 #include "absl/strings/str_cat.h"
 #include "errors.h"
 #include "pando/client/internal/root.h"
-#include "pando/v1/namespace.grpc.pb.h"
 #include "pando/v1/tree.grpc.pb.h"
 #include "pem.h"
 
@@ -54,37 +53,15 @@ Dialer::Dialed Dialer::Connect(const Address& address, Deadline deadline) {
   return channel;
 }
 
-grpc::Status Dialer::CheckRoot(const std::shared_ptr<grpc::Channel>& channel, Deadline deadline,
-                               const std::stop_token& stop) const {
-  if (root_.empty()) return grpc::Status::OK;
-  grpc::ClientContext context;
-  Sign(&context);
-  context.set_deadline(WallDeadline(deadline));
-  const std::stop_callback cancel(stop, [&context] { context.TryCancel(); });
-  v1::GetRootResponse response;
-  return v1::NamespaceService::Stub(channel).GetRoot(&context, v1::GetRootRequest(), &response);
-}
-
-Dialer::Dialed Dialer::Dial(const Address& address, std::chrono::milliseconds timeout,
-                            const std::stop_token& stop) {
+Dialer::Dialed Dialer::Dial(const Address& address, std::chrono::milliseconds timeout) {
   // gRPC's own connect timeout is set longer than the attempt's, so that a silent server always
   // causes the same error.
-  Dialed channel = Open(address, 2 * timeout);
-  if (!channel.ok()) return channel;
-  const grpc::Status status = CheckRoot(*channel, Deadline::clock::now() + timeout, stop);
-  switch (status.error_code()) {
-    case grpc::StatusCode::OK:
-      return channel;
-    case grpc::StatusCode::DEADLINE_EXCEEDED:
-      return Silent(timeout);
-    default:
-      return CallFailure(status);
-  }
+  return Open(address, 2 * timeout);
 }
 
 bool Dialer::Probe(const Address& address, const v1::RequestHeader& header,
                    const std::stop_token& stop) {
-  const Dialed channel = Dial(address, options_.attempt_timeout, stop);
+  const Dialed channel = Dial(address, options_.attempt_timeout);
   if (!channel.ok()) return false;
   grpc::ClientContext context;
   Sign(&context);

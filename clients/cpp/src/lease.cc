@@ -38,7 +38,6 @@ void Lease::Opened(const v1::OpenResponse& response) {
   OnResponseHeader(response.header());
   id_ = response.session_id();
   token_ = response.token();
-  shares_data_ = response.accepts_shared_data();
   timeout_ = std::chrono::milliseconds(response.timeout_ms());
 }
 

@@ -25,8 +25,6 @@ class Lease final {
   Lease(Loop* loop, const Options& options, Loop::Task expired);
 
   int64_t id() const { return id_; }
-  // This is OpenResponse.accepts_shared_data. Any thread may call it.
-  bool shares_data() const { return shares_data_; }
   std::chrono::milliseconds timeout() const { return timeout_; }
   std::chrono::milliseconds time_left() const;
   uint64_t cluster_id() const { return cluster_id_; }
@@ -63,7 +61,6 @@ class Lease final {
   Loop::Task expired_;
   Loop::Timer expiry_;
   std::atomic<Loop::Clock::time_point> until_;
-  std::atomic<bool> shares_data_{false};
   uint64_t cluster_id_;
   int64_t revision_ = 0;
   int64_t id_ = 0;

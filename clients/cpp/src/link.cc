@@ -4,6 +4,16 @@
 #include <utility>
 
 namespace pando::client {
+namespace {
+
+// How long the stream of the watches may owe a message before that is reported.
+constexpr std::chrono::milliseconds kStallInterval{500};
+// The pause before that stream is opened again doubles up to kStallInterval. After this many
+// failures in a row, which take about four seconds, the session tries its next endpoint.
+constexpr int kWatchFailuresMax = 12;
+
+}  // namespace
+
 Link::Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
            Watches* watches, SilenceLimit* pipeline_silence, Handlers handlers)
     : channel_(std::move(channel)),
@@ -40,8 +50,15 @@ void Link::Attach() {
 void Link::Serve() {
   serving_ = true;
   if (lease_->id() == 0) return Wake();
-  beat_.emplace(channel_, loop_, lease_, [this](absl::Status why) { Fail(StreamError(why)); });
+  // A heartbeat's answer is held like any other, so that even an idle session notices when the
+  // stream of the watches does not deliver an event.
+  const auto renewed = [this](const v1::ResponseHeader& header) {
+    if (held_.empty()) Hold(header, [] {});
+  };
+  beat_.emplace(channel_, loop_, lease_, renewed,
+                [this](absl::Status why) { Fail(StreamError(why)); });
   SendWatches();
+  LimitStall();
   pipeline_->Serve();
 }
 
@@ -52,6 +69,7 @@ void Link::Fail(absl::Status why) {
   if (watch_) watch_->Cancel();
   reopen_.Cancel();
   silence_.Cancel();
+  stall_.reset();
   watches_->Disconnected();
   held_.clear();
   handlers_.ended(std::move(why));
@@ -75,16 +93,7 @@ void Link::SendWatches() {
     watch_ = std::make_shared<WatchStream>(
         loop_, WatchStream::Handlers{.message =
                                          [this](v1::WatchManyResponse message) {
-                                           if (std::exchange(watch_answered_, true))
-                                             watch_silence_.Reset();
-                                           LimitSilence();
-                                           // A read after an event sees its change, on any server.
-                                           lease_->OnResponseHeader(message.header());
-                                           for (const v1::WatchEnded& end : message.ended()) {
-                                             if (end.has_error())
-                                               NoteError(OperationFailure(end.error()));
-                                           }
-                                           watches_->Take(std::move(message));
+                                           TakeWatchMessage(std::move(message));
                                          },
                                      .end = [this](absl::Status why) { WatchEnded(why); },
                                      .writable = [this] { SendWatches(); }});
@@ -101,6 +110,35 @@ void Link::SendWatches() {
   watch_->Write(*request);
 }
 
+void Link::TakeWatchMessage(v1::WatchManyResponse message) {
+  if (std::exchange(watch_answered_, true)) watch_silence_.Reset();
+  LimitSilence();
+  stall_.reset();
+  watch_failures_count_ = 0;
+  // A read after an event sees its change, on any server.
+  lease_->OnResponseHeader(message.header());
+  for (const v1::WatchEnded& end : message.ended()) {
+    if (end.has_error()) NoteError(OperationFailure(end.error()));
+  }
+  watches_->Take(std::move(message));
+}
+
+void Link::LimitStall() {
+  if (ended_ || (held_.empty() && !watches_->awaits_server())) return stall_.reset();
+  if (stall_) return;
+  stall_ = loop_->After(kStallInterval, [this] {
+    stall_.reset();
+    ReportStall();
+  });
+}
+
+void Link::ReportStall() {
+  // The probes of the last report are answered first, so that they cannot pile up.
+  if (!pipeline_->awaits_probe()) watches_->ReportStall();
+  handlers_.stalled();
+  LimitStall();
+}
+
 void Link::LimitSilence() {
   const auto base = std::max(kWatchSilenceBase, lease_->timeout() / 2);
   silence_ = loop_->After(watch_silence_.Of(base), [this] {
@@ -113,16 +151,22 @@ void Link::ReopenWatch() {
   std::exchange(watch_, nullptr)->Cancel();
   watch_paused_ = true;
   watches_->Disconnected();
-  reopen_ = loop_->After(kReopenPause, [this] {
+  const auto pause = std::min(kReopenPause * (1 << watch_failures_count_), kStallInterval);
+  reopen_ = loop_->After(pause, [this] {
     watch_paused_ = false;
     SendWatches();
   });
+  ReportStall();
 }
 
 void Link::WatchEnded(const absl::Status& why) {
   silence_.Cancel();
-  if (ShouldReopen(why)) return ReopenWatch();
-  Fail(StreamError(why));
+  // Behind a proxy, this stream can fail while the session's server is well. The link then stays,
+  // so that holders can check their places over its Pipeline.
+  const absl::Status error = StreamError(why);
+  if (IsFinal(error) || watch_failures_count_ == kWatchFailuresMax) return Fail(error);
+  ReopenWatch();
+  ++watch_failures_count_;
 }
 
 void Link::Hold(const v1::ResponseHeader& header, Loop::Task callback) {
@@ -137,6 +181,7 @@ void Link::Release() {
     first.callback();
   }
   SendWatches();
+  LimitStall();
 }
 
 }  // namespace pando::client

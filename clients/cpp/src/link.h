@@ -1,6 +1,7 @@
 // Link: the connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
-// WatchMany stream. It ends as soon as one of them fails. The session then creates a link to the
-// next server. Without a session there is no KeepAlive, and the Pipeline is opened on demand.
+// WatchMany stream. It ends as soon as one of the first two fails, or the third cannot be opened
+// again. The session then creates a link to the next server. Without a session there is no
+// KeepAlive, and the Pipeline is opened on demand.
 //
 // Used by the session's thread only. Must not be destroyed in one of its handlers.
 #ifndef PANDO_CLIENTS_CPP_SRC_LINK_H_
@@ -13,6 +14,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <utility>
 
 #include "absl/functional/any_invocable.h"
 #include "absl/status/status.h"
@@ -34,6 +36,8 @@ class Link final {
     absl::AnyInvocable<void()> attached;
     absl::AnyInvocable<void(absl::Status why)> ended;  // once
     absl::AnyInvocable<void()> denied;                 // the server has denied a call or a watch
+    // The stream of the watches is down, or owes a message for too long. Repeated while that lasts.
+    absl::AnyInvocable<void()> stalled;
   };
 
   Link(std::shared_ptr<grpc::Channel> channel, Loop* loop, Lease* lease, Backlog* backlog,
@@ -54,6 +58,10 @@ class Link final {
   // Runs `callback` once all events that precede a response with this header have been delivered.
   // Keeps the order of the responses. Never runs it if the link ends first.
   void Hold(const v1::ResponseHeader& header, Loop::Task callback);
+  // See Pipeline::Probe. REQUIRES: the link serves a session.
+  void Probe(v1::PipelineOperation operation, Pipeline::OnProbed done) {
+    pipeline_->Probe(std::move(operation), std::move(done));
+  }
 
   // For calls outside the Pipeline.
   const std::shared_ptr<grpc::Channel>& channel() const { return channel_; }
@@ -78,6 +86,10 @@ class Link final {
 
   void SendWatches();
   void LimitSilence();
+  void TakeWatchMessage(v1::WatchManyResponse message);
+  // Starts stall_ if the stream of the watches owes a message, and stops it otherwise.
+  void LimitStall();
+  void ReportStall();
   void ReopenWatch();
   void WatchEnded(const absl::Status& why);
 
@@ -96,6 +108,8 @@ class Link final {
   // timeout.
   SilenceLimit watch_silence_;
   Loop::Timer silence_;
+  std::optional<Loop::Timer> stall_;  // runs while the stream of the watches owes a message
+  int watch_failures_count_ = 0;      // streams that have ended since the last message
   std::deque<Held> held_;
   bool watch_paused_ = false;    // until reopen_ fires
   bool watch_greeted_ = false;   // its first message was sent

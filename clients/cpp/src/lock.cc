@@ -71,19 +71,7 @@ std::stop_token Held::lost() const { return claim_->lost(); }
 
 absl::Status Held::loss() const { return claim_->loss(); }
 
-absl::StatusOr<std::unique_ptr<Lock>> Lock::Take(Session* session, std::string name,
-                                                 std::chrono::milliseconds wait, std::string data) {
-  return session->Lock(std::move(name), LockMode::Exclusive(),
-                       {.data = std::move(data), .timeout = wait});
-}
-
 absl::Status Lock::Release() { return claim_->Release(); }
-
-absl::StatusOr<std::unique_ptr<Leadership>> Leadership::Campaign(Session* session, std::string name,
-                                                                 std::chrono::milliseconds wait,
-                                                                 std::string data) {
-  return session->Campaign(std::move(name), {.data = std::move(data), .timeout = wait});
-}
 
 absl::Status Leadership::Proclaim(std::string data) {
   v1::TransactRequest request = Transaction().If(Guard()).Set(ownership_path(), std::move(data));

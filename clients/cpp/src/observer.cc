@@ -1,6 +1,8 @@
 #include "pando/client/observer.h"
 
+#include <algorithm>
 #include <cstddef>
+#include <mutex>
 #include <string>
 
 #include "core.h"
@@ -20,17 +22,39 @@ class Observer::State final : public Survivor {
 
   Feed<std::optional<v1::ElectionLeader>>& leaders() { return leaders_; }
 
+  // Thread-safe.
+  bool is_stale() const {
+    const std::lock_guard lock(mutex_);
+    return Loop::Clock::now() >= follows_until_ || source_->is_behind();
+  }
+
  private:
   static constexpr size_t kUnreadMax = 10'000;
+  // The time in which a stream that replaces a healthy one must answer.
+  static constexpr std::chrono::milliseconds kReplacementMax{1'000};
 
   void OnBegin() override {
     if (is_idle()) return;
+    RepeatedCall::Try observe = ObserveTries(
+        request_, last_, [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); },
+        [self = Share(this)] {
+          self->Follow();
+          self->Opened();
+        });
+    auto try_once = [self = Share(this), observe = std::move(observe)](
+                        Link* link, Loop::Clock::time_point deadline, Tried tried) mutable {
+      RepeatedCall::Cancel cancel =
+          observe(link, deadline, [self, tried = std::move(tried)](const absl::Status& why) {
+            self->StopFollowing({});
+            tried(why);
+          });
+      return [self, cancel = std::move(cancel)]() mutable {
+        self->StopFollowing(kReplacementMax);
+        cancel();
+      };
+    };
     const auto call = std::make_shared<RepeatedCall>(
-        RepeatedCall::kEndless,
-        ObserveTries(
-            request_, last_,
-            [self = Share(this)](const v1::ObserveResponse& now) { self->Take(now); },
-            [self = Share(this)] { self->Opened(); }),
+        RepeatedCall::kEndless, std::move(try_once),
         [self = Share(this)](const absl::Status& why) { self->OnError(why); },
         RepeatedCall::Kind::kObserver);
     call->EndIfOverloaded();
@@ -53,6 +77,17 @@ class Observer::State final : public Survivor {
     RetryLater(why, [self = Share(this)] { self->OnBegin(); });
   }
 
+  void Follow() {
+    const std::lock_guard lock(mutex_);
+    source_ = session();
+    follows_until_ = Loop::Clock::time_point::max();
+  }
+
+  void StopFollowing(std::chrono::milliseconds after) {
+    const std::lock_guard lock(mutex_);
+    follows_until_ = std::min(follows_until_, Loop::Clock::now() + after);
+  }
+
   void Take(const v1::ObserveResponse& now) {
     if (leaders_.size() >= kUnreadMax) leaders_.Next(std::chrono::milliseconds(0)).IgnoreError();
     leaders_.Put({now.has_leader() ? std::optional(now.leader()) : std::nullopt});
@@ -63,6 +98,10 @@ class Observer::State final : public Survivor {
       std::make_shared<std::optional<v1::ObserveResponse>>();
   std::weak_ptr<RepeatedCall> call_;
   Feed<std::optional<v1::ElectionLeader>> leaders_;
+
+  mutable std::mutex mutex_;  // guards the rest
+  Loop::Clock::time_point follows_until_ = Loop::Clock::time_point::min();
+  std::shared_ptr<Core> source_;  // the session of the last answer
 };
 
 absl::StatusOr<std::unique_ptr<Observer>> Session::Observe(std::string path, CallOptions options) {
@@ -92,6 +131,8 @@ absl::StatusOr<std::optional<v1::ElectionLeader>> Observer::Next(const std::stop
 }
 
 absl::Status Observer::status() const { return state_->status(); }
+
+bool Observer::is_stale() const { return state_->leaders().has_ended() || state_->is_stale(); }
 
 void Observer::Close() {
   state_->leaders().End(Closed());

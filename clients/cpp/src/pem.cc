@@ -11,10 +11,9 @@
 #include <memory>
 #include <utility>
 
-#include "absl/strings/ascii.h"
 #include "absl/strings/match.h"
 #include "absl/strings/str_cat.h"
-#include "absl/strings/str_split.h"
+#include "text.h"
 
 namespace pando::client {
 namespace {
@@ -22,11 +21,9 @@ namespace {
 // Returns "" if `*text` is empty or has a block with `label`, else what is wrong.
 std::string CleanPem(const std::string& name, bool is_file, const char* label, std::string* text) {
   if (text->empty()) return "";
-  // PEM is ASCII, so all other bytes are dropped. That also turns UTF-16 into ASCII.
-  std::erase_if(*text, [](char c) { return c == 0 || static_cast<unsigned char>(c) > '~'; });
   std::string pem;
-  for (const auto line : absl::StrSplit(*text, absl::ByAnyChar("\r\n"), absl::SkipWhitespace())) {
-    absl::StrAppend(&pem, absl::StripAsciiWhitespace(line), "\n");
+  for (const std::string& line : TrimmedLines(*text)) {
+    if (!line.empty()) absl::StrAppend(&pem, line, "\n");
   }
   *text = std::move(pem);
   if (absl::StrContains(*text, absl::StrCat(" ", label, "-----\n"))) return "";

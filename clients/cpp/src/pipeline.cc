@@ -57,6 +57,7 @@ void Pipeline::Send() {
     return;
   }
   if (!serving_) return;
+  if (!unsent_probes_.empty()) return SendProbe();
   const Backlog::Operations operations = backlog_->Take();
   if (operations.empty()) return;
   *request.mutable_header() = lease_->Header();
@@ -74,13 +75,46 @@ void Pipeline::Send() {
   }
   stream_->Write(request);
   while (request.operations_size() > 0) request.mutable_operations()->UnsafeArenaReleaseLast();
-  if (std::exchange(awaited_count_, awaited_count_ + std::ssize(operations)) == 0) LimitSilence();
+  Await(std::ssize(operations));
+}
+
+void Pipeline::Probe(v1::PipelineOperation operation, OnProbed done) {
+  unsent_probes_.push_back(std::move(operation));
+  probe_callers_.push_back(std::move(done));
+  Send();
+}
+
+void Pipeline::SendProbe() {
+  v1::PipelineRequest request;
+  *request.mutable_header() = lease_->Header();
+  *request.add_operations() = std::move(unsent_probes_.front());
+  unsent_probes_.pop_front();
+  stream_->Write(request);
+  Await(1);
+}
+
+void Pipeline::AnswerProbes(v1::PipelineResponse* response) {
+  auto& results = *response->mutable_results();
+  for (auto result = results.begin(); result != results.end() && awaits_probe();) {
+    if (result->request_id() != 0) {
+      ++result;
+      continue;
+    }
+    OnProbed done = std::move(probe_callers_.front());
+    probe_callers_.pop_front();
+    done(*result);
+    result = results.erase(result);
+  }
+}
+
+void Pipeline::Await(int64_t count) {
+  if (std::exchange(awaited_count_, awaited_count_ + count) == 0) LimitSilence();
 }
 
 void Pipeline::LimitSilence() {
   if (!serving_ || awaited_count_ <= 0) return silence_.Cancel();
   const std::chrono::milliseconds limit = silence_limit_->Of(lease_->timeout() / 2);
-  silence_ = loop_->After(limit, [this, limit] {
+  AwaitAnswer(loop_, &silence_, limit, [this, limit] {
     silence_limit_->Double();
     handlers_.end(FellSilent(limit));
   });
@@ -90,7 +124,8 @@ void Pipeline::Receive(v1::PipelineResponse response) {
   if (std::exchange(attached_, true)) {
     awaited_count_ -= response.results_size();
     silence_limit_->Reset();
-    handlers_.response(std::move(response));
+    AnswerProbes(&response);
+    if (!response.results().empty()) handlers_.response(std::move(response));
     // The handler may block, and that time must not count as the server's silence.
     LimitSilence();
   } else {

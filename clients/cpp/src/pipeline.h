@@ -11,6 +11,7 @@
 #include <grpcpp/grpcpp.h>
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 
@@ -35,6 +36,8 @@ class Pipeline final {
     absl::AnyInvocable<void(absl::Status)> end;
   };
 
+  using OnProbed = absl::AnyInvocable<void(const v1::PipelineResult&)>;
+
   // Opens the stream and attaches the session to it.
   Pipeline(const std::shared_ptr<grpc::Channel>& channel, Loop* loop, Lease* lease,
            Backlog* backlog, SilenceLimit* silence, Handlers handlers);
@@ -43,6 +46,10 @@ class Pipeline final {
   void Serve();
   // Called when the backlog may have new operations.
   void Send();
+  // Sends an operation that changes nothing, ahead of the backlog. Its result does not wait for the
+  // events of the watches. `done` is not called if the stream ends first.
+  void Probe(v1::PipelineOperation operation, OnProbed done);
+  bool awaits_probe() const { return !probe_callers_.empty(); }
   // Passes the results to their callers. Returns an error if the server cannot process operations
   // at present, or violates the protocol.
   absl::Status Answer(v1::PipelineResponse response);
@@ -51,6 +58,12 @@ class Pipeline final {
 
  private:
   void Receive(v1::PipelineResponse response);
+  // Sends the first probe that waits, in a message of its own.
+  void SendProbe();
+  // Removes the results of probes from `response`, and passes them to their callers.
+  void AnswerProbes(v1::PipelineResponse* response);
+  // Counts operations that have been sent.
+  void Await(int64_t count);
   // Restarts the time within which the server must send the next answer, if it owes one.
   void LimitSilence();
 
@@ -61,6 +74,9 @@ class Pipeline final {
   Loop::Timer silence_;
   // The operations whose results have not arrived, including those whose callers have given up.
   int64_t awaited_count_ = 0;
+  // Probes have the request id 0, and are answered in order.
+  std::deque<v1::PipelineOperation> unsent_probes_;
+  std::deque<OnProbed> probe_callers_;
   Handlers handlers_;
   std::shared_ptr<Stream<grpc::ClientAsyncReaderWriter<v1::PipelineRequest, v1::PipelineResponse>,
                          v1::PipelineResponse>>

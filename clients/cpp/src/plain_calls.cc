@@ -3,12 +3,10 @@
 #include <utility>
 #include <vector>
 
-#include "core.h"
 #include "errors.h"
 #include "pando/client/acl.h"
 #include "pando/client/session.h"
 #include "pando/client/transaction.h"
-#include "succession.h"
 
 namespace pando::client {
 namespace {
@@ -76,14 +74,9 @@ absl::StatusOr<v1::SetResponse> Session::Put(std::string path, std::string data,
 void Session::AsyncPut(std::string path, std::string data, Callback<v1::SetResponse> done,
                        CallOptions options) {
   Transaction put;
-  put.If(NodeExists(path)).Set(path, data);
+  put.If(NodeExists(path)).Set(std::move(path), std::move(data));
+  // A create without a path takes the path and the data of the set, so the data is sent only once.
   v1::CreateRequest create;
-  // If the servers support it, the create omits its path and data and takes those of the set, so
-  // that the data is sent only once.
-  if (!core_->succession().published()->shares_data()) {
-    create.set_path(std::move(path));
-    create.set_data(std::move(data));
-  }
   create.set_create_parents(true);
   AsyncTransact(
       put.Else().Create(std::move(create)),

@@ -30,31 +30,6 @@ struct ProfileParts {
   std::vector<std::string> keys;
 };
 
-// Converts UTF-16 with a byte order mark, which Windows PowerShell writes. Half a surrogate pair
-// becomes bytes that are not UTF-8.
-std::string ToUtf8(const std::string& bytes) {
-  const bool is_big_endian = bytes.starts_with("\xfe\xff");
-  if (!is_big_endian && !bytes.starts_with("\xff\xfe")) return bytes;
-  const auto unit_at = [&](size_t at) -> uint32_t {
-    if (at + 1 >= bytes.size()) return 0;
-    const uint32_t first = static_cast<uint8_t>(bytes[at]);
-    const uint32_t second = static_cast<uint8_t>(bytes[at + 1]);
-    return is_big_endian ? first << 8 | second : second << 8 | first;
-  };
-  std::string text;
-  for (size_t at = 2; at < bytes.size(); at += 2) {
-    uint32_t point = unit_at(at);
-    if ((point & 0xfc00) == 0xd800 && (unit_at(at + 2) & 0xfc00) == 0xdc00) {
-      at += 2;
-      point = 0x1'0000 + ((point & 0x3ff) << 10 | (unit_at(at) & 0x3ff));
-    }
-    const int more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x1'0000 ? 2 : 3;
-    text += static_cast<char>(more == 0 ? point : 0xff80U >> more | point >> (6 * more));
-    for (int i = more - 1; i >= 0; --i) text += static_cast<char>(0x80 | (point >> (6 * i) & 0x3f));
-  }
-  return text;
-}
-
 // Returns whether `text` is not empty, and has only letters, digits and these `signs`.
 bool IsWord(std::string_view text, std::string_view signs) {
   return !text.empty() && std::all_of(text.begin(), text.end(), [signs](char c) {
@@ -74,7 +49,7 @@ bool IsProfileEndpoint(const std::string& item) {
   const bool is_host = host.starts_with('[') && host.ends_with(']')
                            ? IsWord(host.substr(1, host.size() - 2), "_.-:%")
                            : IsWord(host, "_.-");
-  return is_host && IsUtf8(item) && !HasControlCharacter(item) && !absl::StrContains(item, " ");
+  return is_host && !HasControlCharacter(item) && !absl::StrContains(item, " ");
 }
 
 // Returns "" if the line is a setting, or else what is wrong.
@@ -152,11 +127,10 @@ absl::StatusOr<Profile> Assemble(ProfileParts parts) {
 
 absl::StatusOr<Profile> ParseProfile(const std::string& bytes) {
   if (bytes.size() > kProfileBytesMax) return absl::InvalidArgumentError("it is larger than 1 MiB");
-  const std::string text = ToUtf8(bytes);
-  if (text.find('\0') != text.npos) {
-    return absl::InvalidArgumentError("it is not text; save it as UTF-8");
+  if (const std::string wrong = CheckFileText(bytes); !wrong.empty()) {
+    return absl::InvalidArgumentError(wrong);
   }
-  const std::vector<std::string> lines = TrimmedLines(text);
+  const std::vector<std::string> lines = TrimmedLines(bytes);
   ProfileParts parts;
   for (size_t index = 0; index < lines.size(); ++index) {
     const std::string& line = lines[index];

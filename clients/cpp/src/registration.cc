@@ -10,6 +10,7 @@
 #include "calls.h"
 #include "core.h"
 #include "errors.h"
+#include "own_node.h"
 #include "pando/client/transaction.h"
 #include "succession.h"
 
@@ -121,6 +122,14 @@ class Registration::State final : public Survivor {
       };
       if (std::any_of(events.begin(), events.end(), is_delete)) self->SetRegistered(false);
       self->Check();
+    };
+    watch_->on_stalled = [self = Share(this)] {
+      if (!self->is_registered()) return;
+      CheckOwnNode(self->session().get(), self->path_, /*create_revision=*/0, [self](bool exists) {
+        if (exists) return;
+        self->SetRegistered(false);
+        self->Check();
+      });
     };
     const auto again = [self = Share(this)](const absl::Status& why) {
       if (self->is_idle()) return;

@@ -9,6 +9,8 @@ namespace {
 
 // Pause between two attempts on the same link.
 constexpr std::chrono::milliseconds kPause{20};
+// The same for an observer, which has no timeout to end its attempts.
+constexpr std::chrono::milliseconds kObserverPause{200};
 
 // A TIMEOUT from the server is final, because every attempt has the deadline of the call.
 bool ShouldRetry(const absl::Status& error) {
@@ -56,7 +58,8 @@ void RepeatedCall::Tried(absl::Status status) {
   const bool gives_up = ends_if_overloaded_ && ReasonOf(status) == Reason::kOverloaded;
   if (ShouldRetry(status) && !gives_up) {
     last_ = std::move(status);
-    again_ = loop_->After(kPause, [self = shared_from_this()] { self->TryOnce(); });
+    again_ = loop_->After(kind_ == Kind::kObserver ? kObserverPause : kPause,
+                          [self = shared_from_this()] { self->TryOnce(); });
   } else {
     End(std::move(status));
   }

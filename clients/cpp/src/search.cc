@@ -30,9 +30,7 @@ void Search::Dial(std::chrono::milliseconds pause, std::chrono::milliseconds tim
     return ResolveAfter(pause, /*is_connected=*/false,
                         [=, this] { Dial({}, timeout, credentials, done); });
   }
-  // A tenth is taken off, because gRPC times the check of the root by its own clock, and may give
-  // up slightly early.
-  timed_out_at_ = Loop::Clock::now() + timeout * 9 / 10;
+  timed_out_at_ = Loop::Clock::now() + timeout;
   Start([=, address = endpoints_.current()](internal::Dialer& dialer,
                                             const std::stop_token& stop) -> Loop::Task {
     if (credentials == Using::kNewCredentials) {
@@ -42,7 +40,7 @@ void Search::Dial(std::chrono::milliseconds pause, std::chrono::milliseconds tim
           dialer.LoadCredentials(std::min(timeout, dialer.options().connect_timeout / 2), stop);
       if (!loaded.ok()) return [done, loaded] { done(loaded, {.status = loaded}); };
     }
-    const internal::Dialer::Dialed channel = dialer.Dial(address, timeout, stop);
+    const internal::Dialer::Dialed channel = dialer.Dial(address, timeout);
     return [done, channel, used = CredentialsOf(dialer)] { done(channel, used); };
   });
 }

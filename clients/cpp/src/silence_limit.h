@@ -8,6 +8,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
+
+#include "loop.h"
 
 namespace pando::client {
 
@@ -25,6 +28,16 @@ class SilenceLimit final {
  private:
   int factor_ = 1;
 };
+
+// Sets `timer` to run `silent` after `limit`. The time passes in two steps. If an interceptor has
+// blocked the thread through the first, the answers that have arrived are read in the second.
+inline void AwaitAnswer(Loop* loop, Loop::Timer* timer, std::chrono::milliseconds limit,
+                        Loop::Task silent) {
+  const std::chrono::milliseconds last_step = limit / 4;
+  *timer = loop->After(limit - last_step, [=, silent = std::move(silent)]() mutable {
+    *timer = loop->After(last_step, std::move(silent));
+  });
+}
 
 }  // namespace pando::client
 

@@ -19,13 +19,7 @@
 
 namespace pando::client {
 
-// Returns true if a KeepAlive or WatchMany stream that has ended is opened again on the same link,
-// after kReopenPause. Behind a proxy, it can reach another server than the Pipeline, which has not
-// heard of the session yet, or ends the stream when it hears of the attachment. If the session has
-// really moved, the Pipeline ends too.
-inline bool ShouldReopen(const absl::Status& why) {
-  return ReasonOf(why) == Reason::kBehind || ReasonOf(why) == Reason::kSessionMoved;
-}
+// The shortest pause before a stream that has ended is opened again on the same link.
 inline constexpr std::chrono::milliseconds kReopenPause{20};
 
 // `Call` is gRPC's ClientAsyncReader or ClientAsyncReaderWriter, `Message` the type it reads.

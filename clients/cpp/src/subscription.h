@@ -71,6 +71,9 @@ struct Subscription {
   std::function<void(std::vector<v1::WatchEvent>)> on_events;
   // Called if a watch that has started is ended by an error or with its session.
   std::function<void(const absl::Status&)> on_end;
+  // Called at least once a second while the stream of the watches is down or late. It must neither
+  // add nor remove a watch.
+  std::function<void()> on_stalled;
   std::function<void(absl::Status)> on_start;  // while kStarting
   State state = State::kOff;
   bool closed = false;

@@ -31,6 +31,12 @@ bool IsUtf8(const std::string& text) {
   return true;
 }
 
+std::string CheckFileText(const std::string& bytes) {
+  // UTF-16 without a byte order mark is valid UTF-8, in which every other byte is null.
+  if (IsUtf8(bytes) && !bytes.contains('\0')) return "";
+  return "the file must be UTF-8; save it as UTF-8";
+}
+
 bool HasControlCharacter(const std::string& text) {
   return std::any_of(text.begin(), text.end(),
                      [](char c) { return absl::ascii_iscntrl(static_cast<unsigned char>(c)); });
@@ -57,9 +63,7 @@ std::vector<std::string> TrimmedLines(const std::string& text) {
 }
 
 std::string CheckIdentityText(const std::string& text) {
-  if (!IsUtf8(text) || HasControlCharacter(text)) {
-    return "a credential must be UTF-8 without control characters; save the file as UTF-8";
-  }
+  if (HasControlCharacter(text)) return "a credential must be UTF-8 without control characters";
   const auto scheme_end = std::find_if_not(text.begin(), text.end(), [](char c) {
     return absl::ascii_isalnum(static_cast<unsigned char>(c)) || c == '-' || c == '_' || c == '.';
   });

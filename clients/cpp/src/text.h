@@ -9,6 +9,8 @@
 namespace pando::client {
 
 bool IsUtf8(const std::string& text);
+// Returns "" if the contents of a file are UTF-8 text, or else what is wrong.
+std::string CheckFileText(const std::string& bytes);
 bool HasControlCharacter(const std::string& text);
 
 // Also removes byte order marks, and the invisible blanks that come with text from a web page.

@@ -192,8 +192,7 @@ absl::Status TreeCache::status() const {
 bool TreeCache::is_stale() const {
   const std::lock_guard lock(state_->mutex_);
   const Core* const source = state_->source_.get();
-  return !state_->status_.ok() || source == nullptr || source->is_behind() ||
-         source->time_left().count() == 0;
+  return !state_->status_.ok() || source == nullptr || source->is_behind();
 }
 
 void TreeCache::Listen(OnChange on_change, OnError on_error) {

@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "absl/status/status.h"
@@ -51,8 +52,8 @@ struct StreamSilence {
 };
 
 // Reads a stream that never ends by itself, until `take` returns an error or the server refuses it.
-// Any other end fails the link, and so does `silence`, so that the next attempt is on another
-// server.
+// Without a session, any other end fails the link, and so does `silence`, so that the next attempt
+// is on another server. With a session, its heartbeats and its Pipeline show whether to move.
 template <class Stub, class Request, class Response, class Take>
 RepeatedCall::Cancel TryStream(std::unique_ptr<grpc::ClientAsyncReader<Response>> (Stub::*method)(
                                    grpc::ClientContext*, const Request&, grpc::CompletionQueue*),
@@ -90,6 +91,7 @@ RepeatedCall::Cancel TryStream(std::unique_ptr<grpc::ClientAsyncReader<Response>
     attempt->silence.Cancel();
     const absl::Status error = StreamError(why);
     if (IsFinal(error)) return tried(error);
+    if (link->lease()->id() != 0) return tried(NoServer(std::string(error.message())));
     link->Fail(error);
   };
   const auto stream = std::make_shared<Reader>(

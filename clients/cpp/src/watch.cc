@@ -46,6 +46,10 @@ absl::StatusOr<v1::WatchEvent> Watch::Next(const std::stop_token& stop) {
 
 size_t Watch::size() const { return subscription_->events.size(); }
 
+bool Watch::is_stale() const {
+  return core_->is_behind() || subscription_->lagging || subscription_->events.has_ended();
+}
+
 const std::vector<v1::WalkEntry>& Watch::initial() const { return subscription_->initial; }
 
 int64_t Watch::start_revision() const { return subscription_->start_revision; }

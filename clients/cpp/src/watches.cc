@@ -52,6 +52,12 @@ void Watches::End(const absl::Status& end) {
 
 // --- The stream ----------------------------------------------------------------------------------
 
+void Watches::ReportStall() const {
+  for (const auto& [id, watch] : by_id_) {
+    if (watch->on_stalled) watch->on_stalled();
+  }
+}
+
 std::optional<v1::WatchManyRequest> Watches::NextRequest() {
   v1::WatchManyRequest request;
   // In messages without adds, because one watch can fill a message.

@@ -50,6 +50,10 @@ class Watches final {
 
   // --- The stream ---
   bool empty() const { return by_id_.empty(); }
+  // Returns true if a watch waits for the server to start or to resume it.
+  bool awaits_server() const { return by_id_.size() > active_count_; }
+  // Calls on_stalled of each watch on the stream.
+  void ReportStall() const;
   // Returns the next message to send, without a header; nullopt if there is none.
   std::optional<v1::WatchManyRequest> NextRequest();
   void Take(v1::WatchManyResponse message);

@@ -152,7 +152,7 @@ TEST_F(Revocation, CandidateThatHasOnlyWaitedComesBack) {
 
 TEST_F(Revocation, HolderMayKeepItsPlaceUntilItHasStopped) {
   const auto ann = ConnectAs("ann"), bob = ConnectAs("bob");
-  const WaitOptions keeping{.per_session = true, .release_when_shut_out = false};
+  const WaitOptions keeping{.release_when_shut_out = false};
   const auto released = Must(ann->Lock("/released", {}, keeping));
   const auto closed = Must(ann->Lock("/closed", {}, keeping));
   Revoke("ann");

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "absl/strings/match.h"
+#include "absl/strings/str_replace.h"
 #include "log_lines.h"
 #include "pando/client/discovery.h"
 #include "pando/client/internal/credentials_loader.h"
@@ -290,19 +291,24 @@ TEST_F(Renewal, ClaimThatWasDeniedEntryLeavesOnlyOnce) {
   EXPECT_EQ(spoiler->spoiled_count, 1);
 }
 
-TEST_F(Renewal, RepeatedReleaseSparesAPlaceThatTheSessionHasTakenAgain) {
-  const auto spoiler = std::make_shared<ReleaseSpoiler>();
-  const auto session = Connect({.session_timeout = kPatience, .interceptors = {spoiler}});
-  auto first = Must(session->Lock(root_ + "/lock", {}, {.per_session = true}));
-  const auto later = Must(session->Lock(root_ + "/later"));
-  EXPECT_EQ(ReasonOf(first->Release()), Reason::kUnauthenticated);
-  const auto second = Must(session->Lock(root_ + "/lock", {}, {.per_session = true}));
-  EXPECT_EQ(ReasonOf(later->Release()), Reason::kUnauthenticated);
-  spoiler->is_on = false;
-  first = nullptr;
-  // The first release, if it were still repeated, would come before the later one.
-  ASSERT_TRUE(Eventually([&] { return !Exists(session.get(), later->ownership_path()); }));
-  EXPECT_TRUE(Exists(session.get(), second->ownership_path()));
+TEST_F(Renewal, FilesAreUtf8) {
+  const std::string marked = folder_.Write("marked", "\ufeffdigest:ann:gr\u00fcn\r\n");
+  EXPECT_THAT(Must(IdentitiesFromFile(marked)()), ElementsAre("digest:ann:gr\u00fcn"));
+
+  const std::string ca = Must(FilesOf(Ask("renewable"))()).ca;
+  const std::string windows = "\ufeff" + absl::StrReplaceAll(ca, {{"\n", "\r\n"}});
+  EXPECT_EQ(Must(TlsFromFiles(folder_.Write("windows", windows))()).ca, ca);
+
+  std::string wide;
+  for (const char c : ca) wide += {c, '\0'};
+  for (const std::string& bytes : {wide, "\xff\xfe" + wide, "# gr\xfcn\n" + ca}) {
+    const std::string file = folder_.Write("other", bytes);
+    for (const absl::Status& refusal :
+         {TlsFromFiles(file)().status(), IdentitiesFromFile(file)().status(),
+          OptionsFromProfile(file).status()}) {
+      EXPECT_THAT(refusal.ToString(), HasSubstr(file + ": the file must be UTF-8"));
+    }
+  }
 }
 
 TEST_F(Renewal, CredentialsRefused) {

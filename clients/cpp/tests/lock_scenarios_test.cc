@@ -210,6 +210,29 @@ TEST_F(Queues, NodeIsNotRegisteredBeyondTheLease) {
   EXPECT_FALSE(registration->is_registered());
 }
 
+TEST_F(Queues, BlockedInterceptorIsNoSilentServer) {
+  const auto session = Connect({.session_timeout = seconds(12), .interceptors = Stall::Hook()});
+  const auto events = session->Events();
+  EXPECT_EQ(Must(events->Next(kPatience)), SessionEvent::kConnected);
+  std::promise<absl::Status> written;
+  session->AsyncSet(SetOf(root_), [&](const auto& set) { written.set_value(set.status()); },
+                    {.timeout = kPatience});
+  {
+    const Stall stall(session.get());
+    std::this_thread::sleep_for(session->timeout() / 2 + milliseconds(100));
+  }
+  EXPECT_TRUE(written.get_future().get().ok());
+  EXPECT_EQ(events->size(), 0U);
+}
+
+TEST_F(Queues, UnreadableRegistrationComesBack) {
+  const auto session = Connect({.default_acl = {"world:anyone:w"}}), other = Connect();
+  const auto registration = Must(session->Register(name()));
+  Must(other->Delete(name()));
+  EXPECT_TRUE(Eventually([&] { return Must(other->Children(root_)).size() == 1; }));
+  EXPECT_TRUE(Eventually([&] { return registration->is_registered(); }));
+}
+
 TEST_F(Queues, WaiterKeepsPosition) {
   const std::string front = Front(1);
   const auto holder = Connect();
@@ -219,11 +242,17 @@ TEST_F(Queues, WaiterKeepsPosition) {
   auto waiting = Begin(waiter.get());
   ASSERT_TRUE(Waiting(holder.get(), 1));
   const int64_t token = Describe(holder.get()).waiting(0).fencing_token();
-  // A server keeps a place without keep_place for 5 s after its call was cancelled.
+  // The server deletes this second place some time after its call has broken, because the request
+  // lacks keep_place. The first place must outlast it.
+  v1::LockRequest request;
+  request.set_name(name());
+  waiter->AsyncCall(&v1::LockService::Stub::PrepareAsyncLock, request,
+                    Callback<v1::LockResponse>([](const auto&) {}), {.timeout = 3 * kPatience});
+  ASSERT_TRUE(Waiting(holder.get(), 2));
   {
     const Stall stall(waiter.get());
     Ask("cut " + front);
-    std::this_thread::sleep_for(seconds(7));
+    EXPECT_TRUE(Waiting(holder.get(), 1));
   }
   EXPECT_TRUE(held->Release().ok());
   const auto lock = Must(waiting.get());
@@ -231,7 +260,7 @@ TEST_F(Queues, WaiterKeepsPosition) {
   EXPECT_EQ(lock->fencing_token(), token);
 }
 
-TEST_F(Queues, HolderFollowsAnUnreadablePlace) {
+TEST_F(Queues, HiddenPlace) {
   const auto holder = Connect(), waiter = Connect();
   const auto held = Must(holder->Lock(name()));
   auto waiting = Begin(waiter.get());

@@ -19,16 +19,16 @@ using Locks = World;
 TEST_F(Locks, FencingTokensIncreaseWithEachHolder) {
   const auto ann = World::Connect(), bob = World::Connect();
   const std::string name = root_ + "/lock";
-  auto first = Must(Lock::Take(ann.get(), name, seconds(0)));
-  EXPECT_THAT(Lock::Take(bob.get(), name, seconds(0)), FailedWith(Reason::kTimeout));
+  auto first = Must(ann->Lock(name, {}, {.timeout = seconds(0)}));
+  EXPECT_THAT(bob->Lock(name, {}, {.timeout = seconds(0)}), FailedWith(Reason::kTimeout));
   auto waiting =
-      std::async(std::launch::async, [&] { return Lock::Take(bob.get(), name, seconds(10)); });
+      std::async(std::launch::async, [&] { return bob->Lock(name, {}, {.timeout = seconds(10)}); });
   const int64_t token = first->fencing_token();
   first.reset();
   const auto second = Must(waiting.get());
   EXPECT_GT(second->fencing_token(), token);
   EXPECT_TRUE(second->Release().ok());
-  Must(Lock::Take(ann.get(), name, seconds(0)));
+  Must(ann->Lock(name, {}, {.timeout = seconds(0)}));
 }
 
 TEST_F(Locks, WaitForTheOwnSessionIsLogged) {
@@ -57,9 +57,9 @@ TEST_F(Locks, WaitForTheOwnSessionIsLogged) {
 TEST_F(Locks, LockDroppedInACallbackIsReleased) {
   const auto ann = World::Connect(), bob = World::Connect();
   const std::string name = root_ + "/lock";
-  auto lock = Must(Lock::Take(ann.get(), name, seconds(0)));
+  auto lock = Must(ann->Lock(name, {}, {.timeout = seconds(0)}));
   ann->AsyncGet(GetOf(root_), [&](const absl::StatusOr<v1::GetResponse>&) { lock.reset(); });
-  Must(Lock::Take(bob.get(), name, seconds(10)));
+  Must(bob->Lock(name, {}, {.timeout = seconds(10)}));
 }
 
 TEST_F(Locks, ForkedProcessHoldsNothingAndReleasesNothing) {
@@ -75,21 +75,21 @@ TEST_F(Locks, ForkedProcessHoldsNothingAndReleasesNothing) {
   int status = -1;
   ASSERT_EQ(waitpid(child, &status, 0), child);
   EXPECT_EQ(status, 0);
-  EXPECT_THAT(Lock::Take(session.get(), root_, seconds(0)), FailedWith(Reason::kTimeout));
+  EXPECT_THAT(session->Lock(root_, {}, {.timeout = seconds(0)}), FailedWith(Reason::kTimeout));
   EXPECT_TRUE(lock->is_held());
 }
 
 TEST_F(Locks, AcceptsAnUnlimitedTimeout) {
   const auto session = World::Connect();
-  Must(Lock::Take(session.get(), root_ + "/lock", std::chrono::milliseconds::max()));
+  Must(session->Lock(root_ + "/lock", {}, {.timeout = std::chrono::milliseconds::max()}));
 }
 
 // More calls than a connection has streams must not keep the lock's holder from releasing it.
 TEST_F(Locks, WaitingForLocks) {
   constexpr int kCalls = 1'100;
   const auto session = World::Connect(), holder = World::Connect();
-  const auto held = Must(Lock::Take(holder.get(), root_ + "/lock", seconds(0)));
-  const auto own = Must(Lock::Take(session.get(), root_ + "/own", seconds(0)));
+  const auto held = Must(holder->Lock(root_ + "/lock", {}, {.timeout = seconds(0)}));
+  const auto own = Must(session->Lock(root_ + "/own", {}, {.timeout = seconds(0)}));
   std::atomic<int> refused = 0;
   std::latch answered(kCalls);
   v1::LockRequest request;
@@ -115,10 +115,10 @@ TEST_F(Locks, DisconnectedHolderLearnsOfTheLossFirst) {
   const std::string front = Front(1);
   const auto ann = World::Connect({.endpoints = {front}, .session_timeout = seconds(2)});
   const auto bob = World::Connect();
-  const auto held = Must(Lock::Take(ann.get(), root_ + "/lock", seconds(0)));
+  const auto held = Must(ann->Lock(root_ + "/lock", {}, {.timeout = seconds(0)}));
   const auto events = ann->Events();
   auto next = std::async(std::launch::async, [&] {
-    Must(Lock::Take(bob.get(), root_ + "/lock", seconds(20)));
+    Must(bob->Lock(root_ + "/lock", {}, {.timeout = seconds(20)}));
     return Clock::now();
   });
   Ask("silence " + front);
@@ -130,7 +130,7 @@ TEST_F(Locks, DisconnectedHolderLearnsOfTheLossFirst) {
 // A client that has lost its lock must not change anything that the lock protects.
 TEST_F(Locks, GuardedWriteRequiresTheLock) {
   const auto session = World::Connect();
-  const auto lock = Must(Lock::Take(session.get(), root_ + "/lock", seconds(0)));
+  const auto lock = Must(session->Lock(root_ + "/lock", {}, {.timeout = seconds(0)}));
   v1::TransactRequest guarded;
   *guarded.add_compares() = lock->Guard();
   *guarded.add_then_operations()->mutable_set() = SetOf(root_, "x");
@@ -142,9 +142,9 @@ TEST_F(Locks, GuardedWriteRequiresTheLock) {
 TEST_F(Locks, ResigningElectsTheNextCandidate) {
   const auto ann = World::Connect(), bob = World::Connect();
   const std::string name = root_ + "/election";
-  const auto first = Must(Leadership::Campaign(ann.get(), name, seconds(0), "ann"));
+  const auto first = Must(ann->Campaign(name, {.data = "ann", .timeout = seconds(0)}));
   auto standing = std::async(std::launch::async, [&] {
-    return Leadership::Campaign(bob.get(), name, seconds(10), "bob");
+    return bob->Campaign(name, {.data = "bob", .timeout = seconds(10)});
   });
   EXPECT_TRUE(first->Resign().ok());
   const auto second = Must(standing.get());

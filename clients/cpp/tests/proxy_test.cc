@@ -7,6 +7,9 @@
 #include "pando/client/internal/sessionless.h"
 #include "pando/client/lock.h"
 #include "pando/client/observer.h"
+#include "pando/client/registration.h"
+#include "pando/client/transaction.h"
+#include "pando/client/tree_cache.h"
 #include "pando/v1/election.grpc.pb.h"
 #include "silence_limit.h"
 #include "steered_proxy.h"
@@ -124,6 +127,82 @@ TEST_F(BehindAProxy, SilentCalls) {
   EXPECT_EQ(Must(watch->Next(seconds(30) + kPatience)).data(), "3");
   EXPECT_EQ(observer->Next(seconds(0)).status().code(), absl::StatusCode::kDeadlineExceeded)
       << "a new stream has reported the same leader again";
+}
+
+// Each object must notice within a few seconds, long before the limit of the stream's silence.
+TEST_F(BehindAProxy, WatchWithoutRoute) {
+  const auto other = Connect({.endpoints = {server_}});
+  for (const std::string fault : {"404", "silence"}) {
+    SCOPED_TRACE(fault);
+    const std::string top = Create(other.get(), fault);
+    proxy_->Steer("WatchMany", front_);
+    const auto session = Connect(proxy_->Through({}));
+    const auto kept = Must(session->Lock(top + "/kept"));
+    const auto deleted = Must(session->Lock(top + "/deleted"));
+    const auto replaced = Must(session->Campaign(top + "/replaced"));
+    const auto hidden = Must(session->Lock(top + "/hidden"));
+    const auto registration = Must(session->Register(top + "/ann"));
+    const auto cache = Must(session->Cache(top));
+    const auto watch = Must(session->Watch({WatchNode(top)}));
+    for (const Held* held : {kept.get(), hidden.get()}) {
+      Must(other->SetAcl(SetAclOf(held->ownership_path(), "world:anyone:w")));
+    }
+    ASSERT_TRUE(Eventually([&] {
+      return cache->Get(hidden->ownership_path()) == nullptr && !cache->is_stale() &&
+             !watch->is_stale();
+    }));
+
+    if (fault == "404") proxy_->Steer("WatchMany", "404");
+    Ask((fault == "404" ? "cut " : "silence ") + front_);
+    // The answers to these calls wait for events. The checks of the places must pass them.
+    for (int i = 0; i < 10; ++i) session->AsyncSet(SetOf(top), [](const auto&) {});
+    Must(other->Transact(Transaction()
+                             .Delete(deleted->ownership_path())
+                             .Delete(registration->path())
+                             .Delete(replaced->ownership_path())
+                             .Create(replaced->ownership_path())));
+    EXPECT_TRUE(Eventually([&] {
+      return !deleted->is_held() && !replaced->is_held() && !registration->is_registered() &&
+             cache->is_stale() && watch->is_stale();
+    }));
+    EXPECT_TRUE(hidden->is_held());
+    Must(other->Delete(hidden->ownership_path()));
+    EXPECT_TRUE(Eventually([&] { return ReasonOf(hidden->loss()) == Reason::kNoNode; }));
+    EXPECT_EQ(ReasonOf(deleted->loss()), Reason::kNoNode);
+
+    proxy_->Steer("WatchMany", server_);
+    Ask("cut " + front_);
+    EXPECT_TRUE(Eventually(
+        [&] { return registration->is_registered() && !cache->is_stale() && !watch->is_stale(); }));
+    EXPECT_TRUE(kept->is_held());
+  }
+}
+
+TEST_F(BehindAProxy, IdleHolderNoticesASilentWatch) {
+  proxy_->Steer("WatchMany", front_);
+  const auto session = Connect(proxy_->Through({}));
+  const auto lock = Must(session->Lock(root_ + "/lock"));
+  Ask("silence " + front_);
+  Must(Connect()->Delete(lock->ownership_path()));
+  EXPECT_TRUE(Eventually([&] { return ReasonOf(lock->loss()) == Reason::kNoNode; }));
+}
+
+TEST_F(BehindAProxy, ObserverWithoutRoute) {
+  proxy_->Steer("Observe", front_);
+  const auto session = Connect(proxy_->Through({})), other = Connect();
+  const auto events = session->Events();
+  const auto observer = Must(session->Observe(root_));
+  EXPECT_FALSE(Must(observer->Next(kPatience)).has_value());
+  EXPECT_FALSE(observer->is_stale());
+  proxy_->Steer("Observe", "404");
+  Ask("cut " + front_);
+  const auto leadership = Must(other->Campaign(root_, {.data = "ann"}));
+  ASSERT_TRUE(Eventually([&] { return proxy_->CountCalls("Observe") > 2; }));
+  EXPECT_TRUE(observer->is_stale());
+  proxy_->Steer("Observe", server_);
+  EXPECT_EQ(Must(observer->Next(kPatience)).value().data(), "ann");
+  EXPECT_TRUE(Eventually([&] { return !observer->is_stale(); }));
+  EXPECT_EQ(events->size(), 1U) << "the session was suspended";
 }
 
 TEST_F(BehindAProxy, ReleaseRepeated) {

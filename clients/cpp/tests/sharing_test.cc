@@ -59,21 +59,19 @@ TEST_F(Sharing, Root) {
 }
 
 TEST_F(Sharing, RootRefused) {
-  const std::string old = AskEndpoint("balancer rootless") + root_;
   const std::vector<std::pair<std::string, std::string>> cases = {
       {"a:1/x,b:2/y", "different roots"},
       {"a:1/x,b:2", "different roots"},
       {"a:1/x/", "not a valid path"},
       {"a:1/x/../y", "not a valid path"},
       {"a:1/" + std::string(4096, 'x'), "not a valid path"},
-      {"a/x", "HOST:PORT"},
-      {old, "did not reach a Pando server"}};
+      {"a/x", "HOST:PORT"}};
   for (const auto& [list, says] : cases) {
     const auto refused = Session::Connect({.endpoints = {list}, .connect_timeout = seconds(5)});
-    EXPECT_THAT(refused, FailedWith(list == old ? Reason::kNoServer : Reason::kInvalidArgument));
+    EXPECT_THAT(refused, FailedWith(Reason::kInvalidArgument));
     EXPECT_THAT(refused.status().ToString(), HasSubstr(says));
   }
-  const auto session = Connect({.endpoints = {old, endpoints()[0] + root_}});
+  const auto session = Connect({.endpoints = {endpoints()[0] + root_}});
   ASSERT_NE(session, nullptr);
   Must(session->Create(CreateOf("/a")));
   EXPECT_THAT(Names(Connect({.endpoints = {endpoints()[0] + "/"}}).get()), ElementsAre("a"));

@@ -5,7 +5,8 @@
 //                     .load_identities = IdentitiesFromFile("pando.auth")});
 //
 // Each call opens the files by their paths again, and so follows symbolic links that have changed.
-// A file that is missing, empty or unusable gives kInvalidArgument, with a message that names it.
+// The files are UTF-8, with or without a byte order mark. A file that is missing, empty or unusable
+// gives kInvalidArgument, with a message that names it.
 #ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_CREDENTIALS_H_
 #define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_CREDENTIALS_H_
 
@@ -25,7 +26,7 @@ absl::StatusOr<Options> OptionsFromProfile(const std::string& path);
 LoadTls TlsFromFiles(const std::string& ca, const std::string& certificate = "",
                      const std::string& key = "", const std::string& server_name = "");
 
-// Reads a UTF-8 file with one SCHEME:CREDENTIAL on each line, like the command line's --auth-file.
+// Reads a file with one SCHEME:CREDENTIAL on each line, like the command line's --auth-file.
 // Blank lines, lines that begin with #, and the blanks around a credential are ignored.
 LoadIdentities IdentitiesFromFile(const std::string& path);
 

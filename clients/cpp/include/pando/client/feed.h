@@ -67,6 +67,12 @@ class Feed {
     return items_.size();
   }
 
+  // Returns true if no more items will be added.
+  bool has_ended() const {
+    std::lock_guard lock(mutex_);
+    return end_.has_value();
+  }
+
   // --- For the writer ----------------------------------------------------------------------------
 
   void Put(std::vector<T> items) {

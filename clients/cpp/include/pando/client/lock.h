@@ -10,7 +10,6 @@
 #ifndef PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_LOCK_H_
 #define PANDO_CLIENTS_CPP_INCLUDE_PANDO_CLIENT_LOCK_H_
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <stop_token>
@@ -60,11 +59,6 @@ class Held {
 
 class Lock final : public Held {
  public:
-  // Session::Lock for an exclusive lock, with `wait` as its timeout.
-  static absl::StatusOr<std::unique_ptr<Lock>> Take(Session* session, std::string name,
-                                                    std::chrono::milliseconds wait,
-                                                    std::string data = "");
-
   // Releases the lock and waits for the answer. Succeeds if the lock was already lost or released.
   // After an error, the release is repeated in the background until it is done or the session ends.
   absl::Status Release();
@@ -76,11 +70,6 @@ class Lock final : public Held {
 
 class Leadership final : public Held {
  public:
-  // Session::Campaign, with `wait` as its timeout.
-  static absl::StatusOr<std::unique_ptr<Leadership>> Campaign(Session* session, std::string name,
-                                                              std::chrono::milliseconds wait,
-                                                              std::string data = "");
-
   // Replaces the data that others see of the leader. kNoNode: the leadership has ended.
   absl::Status Proclaim(std::string data);
   // Steps down, as Lock::Release.

@@ -33,6 +33,9 @@ class Observer final {
   // OK until the observer has ended. kPermissionDenied and kUnauthenticated do not end it: while
   // they last, it tries once a second, and Next waits.
   absl::Status status() const;
+  // True while changes may not reach the observer, so that its last leader may be out of date: it
+  // has no stream to a server, its session is suspended or lost, or it has ended.
+  bool is_stale() const;
   void Close();
 
  private:

@@ -119,9 +119,6 @@ struct WaitOptions {
   // take operation_timeout longer.
   std::optional<std::chrono::milliseconds> timeout = {};
   std::stop_token stop = {};  // cancels the wait
-  // The place in the queue is the session's only one: the session's threads do not exclude each
-  // other. For exclusive locks and elections. Servers of version 0.1.0 know no other kind.
-  bool per_session = false;
   // Has no effect, because a session can follow its own place whatever the ACL of that place is.
   bool allow_unreadable = false;
   // A holder that a namespace shuts out gives up its place as soon as lost() says so. With false,

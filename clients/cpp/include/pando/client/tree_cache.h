@@ -72,8 +72,8 @@ class TreeCache final {
   // its last contents. kPermissionDenied and kUnauthenticated do not stop it: while they last, it
   // is stale and tries once a second.
   absl::Status status() const;
-  // True while changes do not reach the copy: its session is suspended or lost, it has yet to read
-  // the subtree again, or it has ended.
+  // True while changes do not reach the copy: its session is suspended or lost, the stream of the
+  // watches is down or late, it has yet to read the subtree again, or it has ended.
   bool is_stale() const;
 
   // Reports each later change, after its whole revision is applied.

@@ -61,6 +61,9 @@ class Watch final {
   absl::StatusOr<v1::WatchEvent> Next(const std::stop_token& stop);
   // Returns the number of unread events.
   size_t size() const;
+  // True while events do not reach the watch: its session is suspended, its stream is down or late,
+  // it has paused, or it has ended.
+  bool is_stale() const;
 
   // With send_initial: the state at revision start_revision() - 1, which precedes the events.
   const std::vector<v1::WalkEntry>& initial() const;

@@ -28,12 +28,7 @@ struct Address {
 
 // With `has_session`, the session's heartbeats detect a dead connection, and the session decides
 // what to retry. Otherwise the channel sends pings, and repeats requests that no server has
-// received.
-std::shared_ptr<grpc::Channel> OpenChannel(const std::string& endpoint,
-                                           const std::optional<Tls>& tls,
-                                           std::chrono::milliseconds connect_timeout,
-                                           bool has_session);
-// The same for one address. The endpoint stays the authority, and the name in the certificate.
+// received. The endpoint of `address` is the authority, and the name in the certificate.
 std::shared_ptr<grpc::Channel> OpenChannel(const Address& address, const std::optional<Tls>& tls,
                                            std::chrono::milliseconds connect_timeout,
                                            bool has_session, const Interceptors& interceptors);

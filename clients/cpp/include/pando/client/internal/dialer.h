@@ -42,13 +42,8 @@ class Dialer final {
 
   // Returns a channel whose server has accepted the connection. kNoServer: the deadline has passed.
   Dialed Connect(const Address& address, Deadline deadline);
-  // Asks the server about the root, if there is one. UNIMPLEMENTED: it would ignore the root.
-  grpc::Status CheckRoot(const std::shared_ptr<grpc::Channel>& channel, Deadline deadline,
-                         const std::stop_token& stop = {}) const;
-  // Returns a channel that has passed CheckRoot within `timeout`. Without a root, its first call
-  // connects it.
-  Dialed Dial(const Address& address, std::chrono::milliseconds timeout,
-              const std::stop_token& stop);
+  // Returns a channel, which its first call connects. `timeout` is that of the caller's attempt.
+  Dialed Dial(const Address& address, std::chrono::milliseconds timeout);
   // Returns true if the server accepts `header`, and has caught up with its leader.
   bool Probe(const Address& address, const v1::RequestHeader& header, const std::stop_token& stop);
   // Returns kUnauthenticated if the server of `channel` refuses the identities that were loaded
