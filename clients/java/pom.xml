@@ -26,6 +26,8 @@
     <!-- The release that grpc-protobuf depends on. Stubs from its protoc also work with 4.x. -->
     <protobuf.oldest.version>3.25.9</protobuf.oldest.version>
     <test.results>${project.build.directory}/surefire-reports</test.results>
+    <!-- The tests mostly wait, so two JVMs run them, each with an ensemble of its own. -->
+    <test.forks>2</test.forks>
     <!-- The environment overrides this default. -->
     <env.PANDO_BIN>${project.basedir}/../../build/release/bin</env.PANDO_BIN>
   </properties>
@@ -177,6 +179,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <version>3.7.0</version>
         <configuration>
+          <forkCount>${test.forks}</forkCount>
           <reportsDirectory>${test.results}</reportsDirectory>
           <environmentVariables>
             <PANDO_BIN>${env.PANDO_BIN}</PANDO_BIN>
@@ -254,6 +257,18 @@
       </activation>
       <properties>
         <protobuf.version>${protobuf.oldest.version}</protobuf.version>
+      </properties>
+    </profile>
+    <!-- Speeds are checked with one test at a time. -->
+    <profile>
+      <id>time-bounds</id>
+      <activation>
+        <property>
+          <name>env.TIME_BOUNDS</name>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>1</test.forks>
       </properties>
     </profile>
   </profiles>

@@ -124,17 +124,13 @@ public final class AsyncTree {
    * default ACL. It is one atomic request, which is applied exactly once.
    */
   public CompletableFuture<SetResponse> put(String path, byte[] data) {
-    var create = CreateRequest.newBuilder();
-    // The create can leave its path and data to the set, so that the data is sent once.
-    if (!session.get().sharesData) {
-      create.setPath(path).setData(ByteString.copyFrom(data));
-    }
+    // A create without a path takes the path and the data of the set, so the data is sent once.
     CompletableFuture<TransactResponse> committed =
         new Transaction(direct())
             .when(Transaction.exists(path))
             .set(path, data)
             .otherwise()
-            .create(create.setCreateParents(true).build())
+            .create(CreateRequest.newBuilder().setCreateParents(true).build())
             .commitAsync();
     var result = new CompletableFuture<SetResponse>();
     committed.whenComplete((response, thrown) -> {

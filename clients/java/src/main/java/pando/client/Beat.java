@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 import pando.v1.KeepAliveRequest;
 import pando.v1.KeepAliveResponse;
+import pando.v1.ResponseHeader;
 import pando.v1.SessionServiceGrpc;
 
 /**
@@ -23,16 +24,23 @@ final class Beat {
   private final Channel channel;
   private final Lease lease;
   private final Loop loop;
+  private final Consumer<ResponseHeader> renewed;
   private final Consumer<PandoException> fail;
   private Stream<KeepAliveRequest, KeepAliveResponse> stream;
   private Loop.Timer next; // for the next message, or the time limit of an answer
   private long sentAt;
   private Long leaderLostAt;
 
-  Beat(Channel channel, Lease lease, Loop loop, Consumer<PandoException> fail) {
+  Beat(
+      Channel channel,
+      Lease lease,
+      Loop loop,
+      Consumer<ResponseHeader> renewed,
+      Consumer<PandoException> fail) {
     this.channel = channel;
     this.lease = lease;
     this.loop = loop;
+    this.renewed = renewed;
     this.fail = fail;
     open();
   }
@@ -49,7 +57,11 @@ final class Beat {
   }
 
   private void ended(PandoException why) {
-    if (Link.survives(why)) {
+    // Behind a proxy, this stream can reach another server than the Pipeline, which has not heard
+    // of
+    // the session yet, or ends the stream when it hears of the attachment. If the session has
+    // really moved, the Pipeline ends too.
+    if (why.reason().equals("BEHIND") || why.reason().equals("SESSION_MOVED")) {
       next.cancel();
       next = loop.schedule(Link.REOPEN_PAUSE, this::open);
     } else {
@@ -74,6 +86,7 @@ final class Beat {
         leaderLostAt = null;
         lease.renew(sentAt, Duration.ofMillis(response.getTimeLeftMs()));
         next = loop.schedule(lease.timeout().dividedBy(BEATS_PER_TIMEOUT), this::send);
+        renewed.accept(response.getHeader());
       }
       case SESSION_STATE_EXPIRED -> fail.accept(PandoException.lost("the session is over"));
       default -> {

@@ -63,7 +63,7 @@ final class Core implements Lease {
   private final boolean successor;
   private long reviewedAt = System.nanoTime(); // when a successor last decided to keep trying
   private boolean suspended;
-  private volatile boolean upToDate; // not suspended, and the watches have caught up
+  private volatile boolean upToDate; // not suspended or stalled, and the watches have caught up
   private final List<Runnable> waiting = new ArrayList<>(); // calls that wait for a link or the end
   private final Set<Runnable> paused = new LinkedHashSet<>();
   private Loop.Timer lease; // ends the session
@@ -82,8 +82,6 @@ final class Core implements Lease {
   // Set before the session is open, and read by any thread.
   private volatile long id;
   private volatile byte[] token;
-  // This is OpenResponse.accepts_shared_data.
-  volatile boolean sharesData;
   private volatile Duration timeout;
 
   Core(Lineage lineage, long clusterId, boolean successor) {
@@ -242,6 +240,7 @@ final class Core implements Lease {
     }
     attempt = made;
     made.ended().thenAccept(why -> ended(made, credentials.security.explain(why)));
+    made.onStall(() -> stalled(made));
     made.onDenial(
         new IdentityRenewal(this, made, endpoints.current(), credentials.identities)::denied);
     (id == 0 ? openSession(made) : CompletableFuture.completedFuture(null))
@@ -287,7 +286,6 @@ final class Core implements Lease {
             CallOptions.DEFAULT)
         .thenAccept(response -> {
           token = response.getToken().toByteArray();
-          sharesData = response.getAcceptsSharedData();
           timeout = Duration.ofMillis(response.getTimeoutMs());
           id = response.getSessionId();
         });
@@ -319,6 +317,14 @@ final class Core implements Lease {
       Rebalancer.start(this, made, endpoints);
     }
     tellWaiting();
+  }
+
+  private void stalled(Link made) {
+    if (upToDate) {
+      upToDate = false;
+      var known = ResponseHeader.newBuilder().setRevision(revision).build();
+      made.hold(known, () -> upToDate = true, lost -> {});
+    }
   }
 
   private void ended(Link made, PandoException why) {

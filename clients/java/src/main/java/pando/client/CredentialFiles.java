@@ -1,12 +1,11 @@
 package pando.client;
 
-import static java.nio.charset.StandardCharsets.UTF_16BE;
-import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -22,8 +21,7 @@ final class CredentialFiles {
   private static final String BLANKS = "[\\s\\u00a0\\u200b\\u202f\\u3000\\ufeff]+";
   private static final Pattern BLANKS_AROUND = Pattern.compile("^" + BLANKS + "|" + BLANKS + "\\z");
   private static final Pattern SCHEME = Pattern.compile("[A-Za-z0-9._-]+:");
-  // Decoding turns bytes that are not text into the replacement character.
-  private static final Pattern NOT_TEXT = Pattern.compile("[\\p{Cntrl}\\ufffd]");
+  private static final Pattern CONTROL = Pattern.compile("\\p{Cntrl}");
 
   private CredentialFiles() {}
 
@@ -42,11 +40,26 @@ final class CredentialFiles {
     }
   }
 
+  /** Returns the text of a file. A byte order mark stays, and counts as a blank. */
+  static String decode(String name, byte[] bytes) {
+    String problem = name + ": the file must be UTF-8; save it as UTF-8";
+    String text;
+    try {
+      text = UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString();
+    } catch (CharacterCodingException _) {
+      throw new UnusableCredentials(problem);
+    }
+    // UTF-16 without a byte order mark is valid UTF-8, in which every other byte is null.
+    if (text.indexOf(0) >= 0) {
+      throw new UnusableCredentials(problem);
+    }
+    return text;
+  }
+
   /** Returns the identities of a file in the format of the command line's {@code --auth-file}. */
   static List<String> identities(Path file) {
     String name = "identities file " + file;
-    byte[] bytes = read(name, file);
-    List<String> lines = new String(bytes, charset(bytes)).lines().toList();
+    List<String> lines = decode(name, read(name, file)).lines().toList();
     List<String> identities = new ArrayList<>();
     for (int i = 0; i < lines.size(); i++) {
       String line = trimBlanks(lines.get(i));
@@ -73,20 +86,9 @@ final class CredentialFiles {
               + ": a credential has the form SCHEME:CREDENTIAL, without quotes,"
               + " like digest:user:password");
     }
-    if (NOT_TEXT.matcher(identity).find()) {
+    if (CONTROL.matcher(identity).find()) {
       throw new UnusableCredentials(
           where + ": a credential must be UTF-8 without control characters");
     }
-  }
-
-  /** Recognizes UTF-16, which PowerShell writes, by its byte order mark or a first zero byte. */
-  private static Charset charset(byte[] bytes) {
-    if (bytes.length < 2) {
-      return UTF_8;
-    }
-    if (bytes[0] == 0 || bytes[0] == (byte) 0xfe) {
-      return UTF_16BE;
-    }
-    return bytes[1] == 0 || bytes[0] == (byte) 0xff ? UTF_16LE : UTF_8;
   }
 }

@@ -77,6 +77,16 @@ public class Feed<T> implements Iterable<T> {
     };
   }
 
+  /** Returns whether no more items will be added. */
+  final boolean hasEnded() {
+    lock.lock();
+    try {
+      return ended;
+    } finally {
+      lock.unlock();
+    }
+  }
+
   /** Called after an item was taken, with the number of those that are left. */
   void taken(int left) {}
 

@@ -8,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import pando.v1.Compare;
 import pando.v1.EventKind;
-import pando.v1.GetRequest;
 import pando.v1.WalkEntry;
 import pando.v1.WatchEvent;
 
@@ -112,8 +111,8 @@ public class HeldLock implements AutoCloseable {
   }
 
   /**
-   * Watches the lock's node, or polls it while the server refuses that. The future fails if the
-   * node is gone, or may not be read.
+   * Watches the lock's node, and checks it while the watch is refused or its stream has stalled.
+   * The future fails if the node is gone.
    */
   final CompletableFuture<Void> watch() {
     subscription = Subscription.of(Watch.nodeWithoutData(claim.place()), true, new Receiver());
@@ -138,25 +137,16 @@ public class HeldLock implements AutoCloseable {
     return claim.leave();
   }
 
-  /** Asks for the node. Unless the lock is lost, tries to watch it again after a pause. */
-  private void poll() {
-    Core core = claim.core();
-    core.watches.remove(subscription);
-    core.tree()
-        .get(GetRequest.newBuilder().setPath(claim.place()).setWithoutData(true).build())
-        .whenComplete((node, thrown) -> {
-          PandoException error = thrown == null ? null : PandoException.of(thrown);
-          if (error == null && node.getStat().getCreateRevision() == claim.token()) {
-            watching.complete(null);
-          } else if (error == null || error instanceof PandoException.NoNode) {
-            lose(deleted());
-          } else if (!error.isRefusal() && !(error instanceof PandoException.TimedOut)) {
-            lose(error);
-          }
-          if (held.get()) {
-            core.pause(Lineage.REFUSED_PAUSE, this::watch);
-          }
-        });
+  private void check() {
+    new NodeCheck(claim.core(), claim.place(), claim.token(), this::found).run();
+  }
+
+  private void found(boolean exists) {
+    if (exists) {
+      watching.complete(null);
+    } else {
+      lose(deleted());
+    }
   }
 
   private void lose(PandoException why) {
@@ -171,14 +161,13 @@ public class HeldLock implements AutoCloseable {
   private final class Receiver implements Subscription.Receiver {
     @Override
     public void started(List<WalkEntry> initial, long revision) {
-      if (initial.isEmpty()) {
-        // The initial state also omits a node that the session may not read, so a read must tell.
-        poll();
-      } else if (initial.get(0).getStat().getCreateRevision() != claim.token()) {
-        lose(deleted());
-      } else {
-        watching.complete(null);
-      }
+      found(
+          !initial.isEmpty() && initial.getFirst().getStat().getCreateRevision() == claim.token());
+    }
+
+    @Override
+    public void stalled() {
+      check();
     }
 
     @Override
@@ -193,7 +182,8 @@ public class HeldLock implements AutoCloseable {
       if (why instanceof PandoException.Compacted) {
         watch();
       } else if (why.isRefusal()) {
-        poll();
+        check();
+        claim.core().pause(Lineage.REFUSED_PAUSE, HeldLock.this::watch);
       } else {
         lose(why);
       }

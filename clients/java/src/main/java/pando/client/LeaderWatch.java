@@ -16,12 +16,17 @@ import pando.v1.ObserveResponse;
  * dropped.
  */
 public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements AutoCloseable {
+  // The time in which a stream that replaces a healthy one must answer.
+  private static final Duration REPLACEMENT_MAX = Duration.ofSeconds(1);
+
   private final Lineage lineage;
   private final ObserveRequest request;
   private final Problem problem;
   private final CompletableFuture<LeaderWatch> started = new CompletableFuture<>();
   private final Runnable closer = this::finish;
+  private volatile Core source; // the session whose stream has answered and works, or null
   // Used by the session's thread only.
+  private Loop.Timer replacement = () -> {};
   private CompletableFuture<?> call;
   private ObserveResponse last;
   private boolean stopped;
@@ -54,6 +59,15 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
    */
   public Optional<PandoException> problem() {
     return problem.get();
+  }
+
+  /**
+   * Returns whether the last leader may be out of date: the observer has no stream to a server, its
+   * session is suspended or lost, or it has ended.
+   */
+  public boolean isStale() {
+    Core core = source;
+    return core == null || !core.isUpToDate() || hasEnded();
   }
 
   /** Stops observing. */
@@ -101,9 +115,12 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
             ElectionServiceGrpc.getObserveMethod(),
             response -> {
               core.heard(response.getHeader());
+              replacement.cancel();
+              source = core;
               receive(response);
             },
             why -> {
+              source = null;
               if (why.reason().equals("OVERLOADED")) {
                 ended.complete(why);
               } else {
@@ -112,7 +129,11 @@ public final class LeaderWatch extends Feed<Optional<ElectionLeader>> implements
             });
     stream.send(request.toBuilder().setHeader(core.header()).build());
     stream.finish();
-    ended.whenComplete((overloaded, error) -> stream.cancel());
+    ended.whenComplete((overloaded, error) -> {
+      stream.cancel();
+      replacement.cancel();
+      replacement = core.loop.schedule(REPLACEMENT_MAX, () -> source = null);
+    });
     return ended;
   }
 

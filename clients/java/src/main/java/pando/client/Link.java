@@ -19,6 +19,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import pando.v1.PipelineOperation;
+import pando.v1.PipelineResult;
 import pando.v1.ResponseHeader;
 import pando.v1.TreeServiceGrpc;
 import pando.v1.WatchManyRequest;
@@ -26,13 +28,18 @@ import pando.v1.WatchManyResponse;
 
 /**
  * The connection of a session to one server: a Pipeline, a KeepAlive and a WatchMany stream. It
- * ends when the first of them fails, and the session connects to the next server. Used by the
- * session's thread only.
+ * ends when one of the first two fails, or the third cannot be opened again. The session then
+ * connects to the next server. Used by the session's thread only.
  */
 final class Link {
   static final Duration REOPEN_PAUSE = Duration.ofMillis(20);
   // A WatchMany may be silent this long, or for half of the session's timeout if that is longer.
   private static final Duration WATCH_SILENCE_MAX = Duration.ofSeconds(30);
+  // How long the WatchMany may owe a message before that is reported.
+  private static final Duration STALL_INTERVAL = Duration.ofMillis(500);
+  // The pause before it is opened again doubles up to STALL_INTERVAL. After this many failures in a
+  // row, which take about four seconds, the session tries its next endpoint.
+  private static final int WATCH_FAILURES_MAX = 12;
 
   private record Held(ResponseHeader header, Runnable told, Consumer<PandoException> lost) {}
 
@@ -48,11 +55,15 @@ final class Link {
   private final CompletableFuture<PandoException> ended = new CompletableFuture<>();
   private final SilenceLimit watchSilence = new SilenceLimit();
   private Runnable denied = () -> {};
+  private Runnable stalled = () -> {};
   private Pipeline pipeline;
   private Beat beat;
   private Stream<WatchManyRequest, WatchManyResponse> watch; // null until there is a watch
   private Loop.Timer silence = () -> {};
   private boolean watchOpened; // the stream's opening response has arrived
+  private int watchFailures; // streams that have ended since the last message
+  private Loop.Timer reopening; // null: the next WatchMany may be opened
+  private Loop.Timer stall; // runs while the WatchMany owes a message; null otherwise
 
   Link(
       ManagedChannel connection,
@@ -69,16 +80,6 @@ final class Link {
     this.watches = watches;
   }
 
-  /**
-   * Returns whether a stream that has ended is opened again on the same link. Behind a proxy, it
-   * can reach another server than the Pipeline, which has not heard of the session yet, or ends the
-   * stream when it hears of the attachment. That is no reason to move: if the session really has,
-   * the Pipeline ends too.
-   */
-  static boolean survives(PandoException why) {
-    return why.reason().equals("BEHIND") || why.reason().equals("SESSION_MOVED");
-  }
-
   /** Completes with the reason when the link has ended. */
   CompletableFuture<PandoException> ended() {
     return ended;
@@ -87,6 +88,11 @@ final class Link {
   /** Sets the function that is called after each PERMISSION_DENIED and UNAUTHENTICATED. */
   void onDenial(Runnable function) {
     denied = function;
+  }
+
+  /** Sets the function that is called repeatedly while the WatchMany is down or late. */
+  void onStall(Runnable function) {
+    stalled = function;
   }
 
   /** Must be called with each error that the server gives to a request. */
@@ -103,7 +109,7 @@ final class Link {
   }
 
   void serve() {
-    beat = new Beat(channel, lease, loop, this::fail);
+    beat = new Beat(channel, lease, loop, this::renewed, this::fail);
     updateWatches();
     pipeline.serve();
   }
@@ -113,8 +119,20 @@ final class Link {
     pipeline.send();
   }
 
+  /** See {@link Pipeline#check}. */
+  void check(PipelineOperation operation, Consumer<PipelineResult> answered) {
+    pipeline.check(operation, answered);
+  }
+
   /** Must be called after the watches have changed. */
   void updateWatches() {
+    if (reopening == null) {
+      sendWatches();
+    }
+    release();
+  }
+
+  private void sendWatches() {
     for (var next = watches.request(); next.isPresent(); next = watches.request()) {
       if (watch == null) {
         watch = stream(TreeServiceGrpc.getWatchManyMethod(), this::watched, this::watchFailed);
@@ -124,7 +142,6 @@ final class Link {
       }
       watch.send(next.get().build());
     }
-    release();
   }
 
   /** Opens a stream. */
@@ -147,7 +164,11 @@ final class Link {
     if (watch != null) {
       watch.cancel();
     }
+    if (reopening != null) {
+      reopening.cancel();
+    }
     silence.cancel();
+    stopStall();
     watches.disconnected();
     connection.shutdownNow();
     ended.complete(why);
@@ -262,14 +283,56 @@ final class Link {
     while (!held.isEmpty() && watches.told(held.element().header())) {
       held.remove().told().run();
     }
+    limitStall();
   }
 
-  private void rewatch() {
-    if (!ended.isDone()) {
-      watch.cancel();
-      watch = null;
-      watches.disconnected();
+  /**
+   * A heartbeat's answer is held like any other, so that even an idle session notices when the
+   * WatchMany does not deliver an event.
+   */
+  private void renewed(ResponseHeader header) {
+    if (held.isEmpty()) {
+      hold(header, () -> {}, lost -> {});
     }
+  }
+
+  private void limitStall() {
+    if (ended.isDone() || (held.isEmpty() && !watches.awaitServer())) {
+      stopStall();
+    } else if (stall == null) {
+      stall = loop.schedule(STALL_INTERVAL, this::reportStall);
+    }
+  }
+
+  private void stopStall() {
+    if (stall != null) {
+      stall.cancel();
+      stall = null;
+    }
+  }
+
+  private void reportStall() {
+    stopStall();
+    // The checks of the last report are answered first, so that they cannot pile up.
+    if (!pipeline.awaitsCheck()) {
+      watches.reportStall();
+    }
+    stalled.run();
+    limitStall();
+  }
+
+  private void rewatch(Duration pause) {
+    watch.cancel();
+    watch = null;
+    watches.disconnected();
+    reopening =
+        loop.schedule(
+            pause,
+            () -> {
+              reopening = null;
+              updateWatches();
+            });
+    reportStall();
   }
 
   private void limitSilence() {
@@ -280,7 +343,7 @@ final class Link {
 
   private void watchFellSilent() {
     watchSilence.reached();
-    rewatch();
+    rewatch(Duration.ZERO);
   }
 
   private void watched(WatchManyResponse response) {
@@ -289,6 +352,8 @@ final class Link {
       watchSilence.reset();
     }
     watchOpened = true;
+    watchFailures = 0;
+    stopStall();
     limitSilence();
     lease.heard(response.getHeader());
     watches.take(response);
@@ -298,11 +363,14 @@ final class Link {
 
   private void watchFailed(PandoException error) {
     silence.cancel();
-    if (survives(error)) {
-      loop.schedule(REOPEN_PAUSE, this::rewatch);
-    } else {
+    if (error.isFinal() || watchFailures == WATCH_FAILURES_MAX) {
       fail(error);
+      return;
     }
+    // Behind a proxy, this stream can fail while the session's server is well. The link then stays,
+    // so that holders can check their places over its Pipeline.
+    Duration pause = REOPEN_PAUSE.multipliedBy(1L << watchFailures++);
+    rewatch(Collections.min(List.of(pause, STALL_INTERVAL)));
   }
 
   /** The result of a call. */

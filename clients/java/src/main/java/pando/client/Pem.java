@@ -64,7 +64,7 @@ final class Pem {
   /** Returns the distinct certificates of the text in their order, each with its clean block. */
   private static Map<X509Certificate, String> blocks(PemText text) {
     Map<X509Certificate, String> blocks = new LinkedHashMap<>();
-    for (Matcher found = CERTIFICATE.matcher(ascii(text.bytes)); found.find(); ) {
+    for (Matcher found = CERTIFICATE.matcher(text.contents); found.find(); ) {
       byte[] der = decode(text, found.group(1));
       // The certificate is parsed here, because gRPC's error would not name the damaged text.
       blocks.put(parse(text, der), block("CERTIFICATE", der));
@@ -86,7 +86,7 @@ final class Pem {
 
   /** Returns the private key that belongs to {@code own}, in PKCS #8 form. */
   static byte[] privateKey(PemText text, PublicKey own) {
-    String pem = ascii(text.bytes);
+    String pem = text.contents;
     if (pem.contains("BEGIN ENCRYPTED ") || pem.contains("4,ENCRYPTED")) {
       throw text.unusable("it is encrypted; decrypt it with `openssl pkey`");
     }
@@ -162,11 +162,6 @@ final class Pem {
       out.writeBytes(part);
     }
     return out.toByteArray();
-  }
-
-  /** PEM is ASCII. Dropping all other bytes and the line ends also decodes UTF-16. */
-  private static String ascii(byte[] text) {
-    return new String(text, US_ASCII).replaceAll("[^ -~]", "");
   }
 
   private static byte[] decode(PemText text, String base64) {

@@ -1,35 +1,35 @@
 package pando.client;
 
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /** A PEM text, and what errors call it. */
 final class PemText {
-  final byte[] bytes;
+  final String contents;
 
   private final String name;
   private final boolean isFromFile;
 
-  private PemText(String name, byte[] bytes, boolean isFromFile) {
+  private PemText(String name, String contents, boolean isFromFile) {
     this.name = name;
-    this.bytes = bytes;
+    this.contents = contents;
     this.isFromFile = isFromFile;
   }
 
   /** Copies a text that the program has given. The role is "ca", "certificate" or "key". */
   static PemText of(String role, byte[] bytes) {
-    return new PemText("tls " + role, bytes.clone(), false);
+    String name = "tls " + role;
+    return new PemText(name, CredentialFiles.decode(name, bytes), false);
   }
 
   /** Reads a file. Throws {@link UnusableCredentials} if that fails. */
   static PemText read(String role, Path file) {
     String name = "tls " + role + " file " + file;
-    return new PemText(name, CredentialFiles.read(name, file), true);
+    return new PemText(name, CredentialFiles.decode(name, CredentialFiles.read(name, file)), true);
   }
 
   /** Takes some blocks of the file that errors call {@code name}. */
   static PemText partOf(String name, String blocks) {
-    return new PemText(name, blocks.getBytes(StandardCharsets.UTF_8), true);
+    return new PemText(name, blocks, true);
   }
 
   UnusableCredentials unusable(String problem) {

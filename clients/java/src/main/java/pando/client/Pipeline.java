@@ -2,9 +2,13 @@ package pando.client;
 
 import io.grpc.Channel;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import pando.v1.PipelineOperation;
 import pando.v1.PipelineRequest;
 import pando.v1.PipelineResponse;
 import pando.v1.PipelineResult;
@@ -29,10 +33,12 @@ final class Pipeline {
   private final SilenceLimit limit;
   private final Stream<PipelineRequest, PipelineResponse> stream;
   private final CompletableFuture<ResponseHeader> attached = new CompletableFuture<>();
+  // The callers of checks, which have the request id 0 and are answered in order.
+  private final Deque<Consumer<PipelineResult>> checkers = new ArrayDeque<>();
   private boolean serving;
   private int owed; // results, also for operations whose callers have given up
   private long silentSince; // a time of the link's clock; valid while results are owed
-  private Loop.Timer check; // null: none is scheduled
+  private Loop.Timer silence; // null: none is scheduled
 
   Pipeline(
       Channel channel, Link link, Lease lease, Loop loop, Backlog backlog, SilenceLimit limit) {
@@ -66,11 +72,26 @@ final class Pipeline {
     }
   }
 
+  /**
+   * Sends an operation that changes nothing, ahead of the backlog. Its result does not wait for the
+   * events of the watches. If the stream ends first, {@code answered} is not called.
+   */
+  void check(PipelineOperation operation, Consumer<PipelineResult> answered) {
+    checkers.add(answered);
+    expect(1);
+    stream.send(
+        PipelineRequest.newBuilder().setHeader(lease.header()).addOperations(operation).build());
+  }
+
+  boolean awaitsCheck() {
+    return !checkers.isEmpty();
+  }
+
   void cancel() {
     serving = false;
     stream.cancel();
-    if (check != null) {
-      check.cancel();
+    if (silence != null) {
+      silence.cancel();
     }
   }
 
@@ -79,14 +100,14 @@ final class Pipeline {
       silentSince = link.clock.getAsLong();
     }
     owed += results;
-    if (check == null) {
+    if (silence == null) {
       checkSilence();
     }
   }
 
   /** Repeats itself while results are owed, which costs less than a timer for each message. */
   private void checkSilence() {
-    check = null;
+    silence = null;
     if (owed == 0) {
       return;
     }
@@ -95,7 +116,7 @@ final class Pipeline {
     Duration left = most.minusNanos(link.clock.getAsLong() - silentSince);
     if (left.isPositive()) {
       // An answer may reset the limit meanwhile.
-      check = loop.schedule(left.compareTo(least) < 0 ? left : least, this::checkSilence);
+      silence = loop.schedule(left.compareTo(least) < 0 ? left : least, this::checkSilence);
     } else {
       limit.reached();
       link.fail(
@@ -119,11 +140,27 @@ final class Pipeline {
       owed -= response.getResultsCount();
       silentSince = link.clock.getAsLong();
       limit.reset();
-      link.hold(response.getHeader(), () -> answer(response), lost -> {});
+      PipelineResponse rest = awaitsCheck() ? answerChecks(response) : response;
+      if (rest.getResultsCount() > 0) {
+        link.hold(rest.getHeader(), () -> answer(rest), lost -> {});
+      }
     } else {
       lease.heard(response.getHeader());
       attached.complete(response.getHeader());
     }
+  }
+
+  /** Passes the results of checks to their callers, and returns the response without them. */
+  private PipelineResponse answerChecks(PipelineResponse response) {
+    PipelineResponse.Builder rest = response.toBuilder().clearResults();
+    for (PipelineResult result : response.getResultsList()) {
+      if (result.getRequestId() == 0) {
+        checkers.remove().accept(result);
+      } else {
+        rest.addResults(result);
+      }
+    }
+    return rest.build();
   }
 
   private void answer(PipelineResponse response) {

@@ -1,8 +1,5 @@
 package pando.client;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,7 +15,7 @@ import java.util.regex.Pattern;
 final class Profile {
   private static final int BYTES_MAX = 1 << 20;
   private static final Pattern ENDPOINT =
-      Pattern.compile("(?:\\[[\\w.:%-]+\\]|[\\w.-]+):(\\d{1,5})(?:/[^\\p{Cntrl} \\ufffd]*)?");
+      Pattern.compile("(?:\\[[\\w.:%-]+\\]|[\\w.-]+):(\\d{1,5})(?:/[^\\p{Cntrl} ]*)?");
   private static final Pattern SERVER_NAME = Pattern.compile("[\\w.:-]+");
   // Matches the text of a profile that was passed in place of its path. An error about a missing
   // file would otherwise print its secrets.
@@ -84,10 +81,7 @@ final class Profile {
 
   private void readLines(byte[] bytes) {
     demand(bytes.length <= BYTES_MAX, name, "it is larger than 1 MiB");
-    // Only the byte order marks of UTF-16 begin with 0xfe or 0xff.
-    boolean isWide = bytes.length > 0 && (bytes[0] & 0xfe) == 0xfe;
-    String text = new String(bytes, isWide ? UTF_16 : UTF_8);
-    demand(text.indexOf(0) < 0, name, "it is not text; save it as UTF-8");
+    String text = CredentialFiles.decode(name, bytes);
     List<String> lines = text.lines().map(CredentialFiles::trimBlanks).toList();
     for (int at = 0; at < lines.size(); at++) {
       String line = lines.get(at);

@@ -285,6 +285,24 @@ public final class Registration implements AutoCloseable {
     }
 
     @Override
+    public void stalled() {
+      long created = node.created();
+      if (owner == core) {
+        // The node is restored when the watch reports its deletion.
+        new NodeCheck(
+                core,
+                node.path,
+                created,
+                exists -> {
+                  if (!exists && keeper == this && node.created() == created) {
+                    owner = null;
+                  }
+                })
+            .run();
+      }
+    }
+
+    @Override
     public void ended(PandoException why) {
       if (why instanceof PandoException.PermissionDenied && subscription.begun) {
         watch(); // The next attempt tells whether another client has the path.

@@ -24,6 +24,9 @@ final class Subscription {
     /** The watch has ended, or could not start. Not called after {@link Watches#remove}. */
     void ended(PandoException why);
 
+    /** Is called at least once a second while the stream of the watches is down or late. */
+    default void stalled() {}
+
     /** Returns whether the watch must leave the stream after so many more events. */
     default boolean overflows(int events) {
       return false;

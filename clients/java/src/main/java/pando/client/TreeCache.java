@@ -72,9 +72,9 @@ public final class TreeCache implements AutoCloseable {
   }
 
   /**
-   * Returns whether the copy may be out of date: while the session is suspended or lost or the
-   * cache is denied, until the cache has caught up after that, and once the cache has ended. It can
-   * still be read.
+   * Returns whether the copy may be out of date: while the session is suspended or lost, the stream
+   * of its watches is down or late, or the cache is denied, until the cache has caught up after
+   * that, and once the cache has ended. It can still be read.
    */
   public boolean isStale() {
     Core core = source;

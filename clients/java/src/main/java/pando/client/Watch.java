@@ -64,6 +64,14 @@ public final class Watch extends Feed<WatchEvent> implements AutoCloseable {
     return startRevision;
   }
 
+  /**
+   * Returns whether events do not reach the watch at present: its session is suspended, its stream
+   * is down or late, it has too many unread events, or it has ended.
+   */
+  public boolean isStale() {
+    return !core.isUpToDate() || subscription.state == Subscription.State.LAGGING || hasEnded();
+  }
+
   /** Ends the watch. */
   @Override
   public void close() {

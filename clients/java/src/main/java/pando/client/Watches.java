@@ -58,6 +58,7 @@ final class Watches {
   private StreamState stream = new StreamState();
   private long lastId;
   private int active;
+  private int starting; // those that are QUEUED, ADDING or EARLY
   private int resuming; // those that have started once, and are QUEUED or ADDING
 
   /**
@@ -107,6 +108,16 @@ final class Watches {
       askForReport(due);
     }
     return false;
+  }
+
+  /** Returns whether a watch waits for the server to start or to resume it. */
+  boolean awaitServer() {
+    return starting > 0;
+  }
+
+  /** Tells each receiver that the stream is down or late. */
+  void reportStall() {
+    List.copyOf(all).forEach(watch -> watch.receiver.stalled());
   }
 
   /** Returns the next message to send, if there is something to say. */
@@ -281,10 +292,13 @@ final class Watches {
   }
 
   private void count(Subscription watch, int change) {
-    if (watch.state == State.ACTIVE) {
-      active += change;
-    } else if (watch.begun && (watch.state == State.QUEUED || watch.state == State.ADDING)) {
-      resuming += change;
+    switch (watch.state) {
+      case ACTIVE -> active += change;
+      case QUEUED, ADDING, EARLY -> {
+        starting += change;
+        resuming += watch.begun ? change : 0;
+      }
+      case DETACHED, LAGGING -> {}
     }
   }
 

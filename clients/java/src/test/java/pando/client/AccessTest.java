@@ -11,28 +11,16 @@ import static pando.client.World.ms;
 import static pando.client.World.options;
 import static pando.client.World.result;
 
-import com.google.protobuf.ByteString;
-import io.grpc.CallOptions;
-import io.grpc.Channel;
-import io.grpc.ClientCall;
-import io.grpc.ClientInterceptor;
-import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
-import io.grpc.MethodDescriptor;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import pando.v1.Compare;
-import pando.v1.CompareRelation;
-import pando.v1.CompareSubject;
-import pando.v1.PipelineRequest;
 
 /** Clients that are shut out of a namespace, and let in again. */
 @Timeout(180)
@@ -163,64 +151,6 @@ class AccessTest {
     assertTrue(bob.linearizable().exists(path));
     access("revoke", "ann");
     eventually(() -> !bob.exists(path));
-  }
-
-  @Test
-  void aRegistrationThatMayNotRemoveItsNodeComesBack() {
-    String path = shop + "/ann";
-    var transactions = new AtomicInteger();
-    Session ann =
-        world.connect(
-            options(world.ensemble.endpoints())
-                .identities("digest:ann:secret")
-                .interceptors(requireAccess(path, transactions)));
-    ann.sync();
-    Registration registration = ann.register(path, "");
-    long created = ann.get(path).getStat().getCreateRevision();
-    access("revoke", "ann");
-    eventually(() -> transactions.get() > 0);
-    assertThrows(DENIED, () -> ann.create(shop + "/other", "")); // It is applied after the removal.
-    access("grant", "ann");
-    eventually(registration::isRegistered);
-    assertEquals(created, ann.get(path).getStat().getCreateRevision());
-  }
-
-  /**
-   * Imitates servers of 0.3.0, which do not let a session without access delete its own node. It
-   * adds a compare of the node's data to each transaction that has compares, and counts those.
-   */
-  private static ClientInterceptor requireAccess(String path, AtomicInteger transactions) {
-    Compare isEmpty =
-        Compare.newBuilder()
-            .setPath(path)
-            .setSubject(CompareSubject.COMPARE_SUBJECT_DATA)
-            .setRelation(CompareRelation.COMPARE_RELATION_EQUAL)
-            .setData(ByteString.EMPTY)
-            .build();
-    return new ClientInterceptor() {
-      @Override
-      public <Q, A> ClientCall<Q, A> interceptCall(
-          MethodDescriptor<Q, A> method, CallOptions options, Channel next) {
-        return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
-          @Override
-          @SuppressWarnings("unchecked") // Q is PipelineRequest where it is cast to.
-          public void sendMessage(Q message) {
-            if (!(message instanceof PipelineRequest request)) {
-              super.sendMessage(message);
-              return;
-            }
-            PipelineRequest.Builder changed = request.toBuilder();
-            for (var operation : changed.getOperationsBuilderList()) {
-              if (operation.getTransact().getComparesCount() > 0) {
-                operation.getTransactBuilder().addCompares(isEmpty);
-                transactions.incrementAndGet();
-              }
-            }
-            super.sendMessage((Q) changed.build());
-          }
-        };
-      }
-    };
   }
 
   @Test

@@ -30,6 +30,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates and passwords that change while a program runs. */
@@ -293,19 +294,37 @@ class CredentialsTest {
     for (byte[] saved :
         List.of(
             text.getBytes(UTF_8),
-            ("\ufeff" + text.replace("\n", "\r\n") + "\r\n").getBytes(UTF_8),
-            text.getBytes(UTF_16),
-            ("\ufeff" + text).getBytes(UTF_16LE))) {
+            ("\ufeff" + text.replace("\n", "\r\n") + "\r\n").getBytes(UTF_8))) {
       assertEquals(
           List.of("digest:ann:grün b#c,", "digest:bob:x"),
           CredentialFiles.identities(Files.write(file, saved)));
     }
-    for (String line : List.of("\"digest:a:secret\"", "digest:a:secret\u00fc", "a:secret\0")) {
+    for (String line : List.of("\"digest:a:secret\"", "a:secret\u001b")) {
       Files.write(file, ("digest:bob:x\n" + line).getBytes(ISO_8859_1));
       String message =
           assertThrows(UnusableCredentials.class, () -> CredentialFiles.identities(file))
               .getMessage();
       assertTrue(message.contains("line 2: ") && !message.contains("secret"), message);
+    }
+  }
+
+  @Test
+  void filesMustBeUtf8() throws IOException {
+    Path file = folder.resolve("saved");
+    for (byte[] saved :
+        List.of(
+            "digest:a:b".getBytes(UTF_16),
+            "digest:a:b".getBytes(UTF_16LE),
+            "# grün\ndigest:a:b".getBytes(ISO_8859_1))) {
+      Files.write(file, saved);
+      for (Executable read :
+          List.<Executable>of(
+              () -> CredentialFiles.identities(file),
+              () -> PemText.read("ca", file),
+              () -> new Profile(file))) {
+        String message = assertThrows(UnusableCredentials.class, read).getMessage();
+        assertTrue(message.contains(file + ": the file must be UTF-8"), message);
+      }
     }
   }
 }

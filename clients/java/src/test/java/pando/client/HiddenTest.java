@@ -79,7 +79,7 @@ class HiddenTest {
   }
 
   @Test
-  void aHiddenPlaceIsFollowedByItsHolderAndFailsAWaiter() {
+  void hiddenPlace() {
     Session holder = world.connect();
     HeldLock held = holder.lock(world.root);
     var waiting = world.connect().async().lock(world.root, LockOptions.exclusive());
@@ -88,7 +88,9 @@ class HiddenTest {
     assertTrue(held.isHeld());
     holder.delete(held.ownershipPath());
     assertInstanceOf(PandoException.NoNode.class, result(held.lost()));
-    assertThrows(PandoException.PermissionDenied.class, () -> Tree.await(waiting));
-    eventually(() -> world.names(holder).isEmpty());
+    HeldLock next = result(waiting);
+    assertTrue(next.isHeld());
+    holder.delete(next.ownershipPath());
+    assertInstanceOf(PandoException.NoNode.class, result(next.lost()));
   }
 }

@@ -1,7 +1,9 @@
 package pando.client;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static pando.client.World.PATIENCE;
@@ -171,6 +173,80 @@ class ProxyTest {
     assertEquals(held.ownershipPath(), places.poll(PATIENCE).getPath());
     result(first).release();
     result(later);
+  }
+
+  /** Each object must notice long before the limit of the stream's silence, which is 30 s. */
+  @Test
+  void watchWithoutRoute() {
+    for (boolean isSilent : List.of(false, true)) {
+      String proxy = fickle("WatchMany");
+      String top = world.root + "/" + isSilent;
+      Session other = world.connect();
+      Session session = world.connect(options(List.of(proxy)).sessionTimeout(ms(20_000)));
+      HeldLock kept = session.lock(top + "/kept");
+      HeldLock deleted = session.lock(top + "/deleted");
+      HeldLock hidden = session.lock(top + "/hidden");
+      Leadership replaced = session.campaign(top + "/replaced", "");
+      Registration registration = session.register(top + "/ann", "");
+      Watch watch = session.watch(Watch.node(top));
+      session.setAcl(kept.ownershipPath(), "world:anyone:w");
+      session.setAcl(hidden.ownershipPath(), "world:anyone:w");
+      TreeCache cache = session.cache(top);
+      eventually(() -> !cache.isStale() && !watch.isStale());
+
+      if (isSilent) {
+        faults("silence", proxy);
+      } else {
+        faults("unroute", proxy);
+        faults("cut", proxy);
+      }
+      // The answers to these calls wait for events. The checks of the places must pass them.
+      for (int i = 0; i < 10; i++) {
+        session.async().put(top, new byte[0]);
+      }
+      other
+          .transaction()
+          .delete(deleted.ownershipPath())
+          .delete(hidden.ownershipPath())
+          .delete(registration.path())
+          .delete(replaced.ownershipPath())
+          .create(replaced.ownershipPath(), "")
+          .commit();
+      for (HeldLock lock : List.of(deleted, hidden, replaced)) {
+        assertInstanceOf(PandoException.NoNode.class, lock.lost().orTimeout(20, SECONDS).join());
+      }
+      eventually(() -> !registration.isRegistered() && cache.isStale() && watch.isStale());
+
+      faults("reroute", proxy);
+      faults("cut", proxy);
+      eventually(() -> registration.isRegistered() && !cache.isStale() && !watch.isStale());
+      assertTrue(kept.isHeld());
+    }
+  }
+
+  @Test
+  void anIdleHolderNoticesASilentWatch() {
+    String proxy = fickle("WatchMany");
+    HeldLock lock = world.connect(proxy).lock(world.root);
+    faults("silence", proxy);
+    world.connect().delete(lock.ownershipPath());
+    assertInstanceOf(PandoException.NoNode.class, lock.lost().orTimeout(20, SECONDS).join());
+  }
+
+  @Test
+  void observerWithoutRoute() throws InterruptedException {
+    String proxy = fickle("Observe");
+    Leadership ann = world.connect().campaign(world.root, "ann");
+    LeaderWatch leaders = world.connect(proxy).observe(world.root);
+    assertEquals("ann", next(leaders));
+    assertFalse(leaders.isStale());
+    faults("unroute", proxy);
+    faults("cut", proxy);
+    ann.proclaim("ann again");
+    eventually(leaders::isStale);
+    faults("reroute", proxy);
+    assertEquals("ann again", next(leaders));
+    eventually(() -> !leaders.isStale());
   }
 
   @Test
