@@ -49,6 +49,13 @@ impl Operation {
     }
 }
 
+/// An operation that changes nothing, and whose result does not wait for the events of the watches.
+/// It has the request id 0, and is sent ahead of the others, on one Pipeline only.
+struct Probe {
+    operation: pipeline_operation::Operation,
+    caller: oneshot::Sender<pipeline_result::Result>,
+}
+
 /// The caller's side of an operation.
 pub(crate) struct Asked {
     pub answer: oneshot::Receiver<Result<Answer>>,
@@ -91,6 +98,11 @@ struct Queues {
     unanswered: VecDeque<Operation>,
     /// The last request id of each message that is not completely answered.
     message_ends: VecDeque<i64>,
+    unsent_probes: VecDeque<Probe>,
+    /// The callers of the probes that have been sent, in order.
+    probers: VecDeque<oneshot::Sender<pipeline_result::Result>>,
+    /// The results that have not arrived, also of operations whose callers have given up.
+    owed_count: usize,
     last_request_id: i64,
     end: Option<Error>,
 }
@@ -128,10 +140,33 @@ impl Backlog {
         Ok(Asked { answer, is_write, sent })
     }
 
+    /// Sends a [`Probe`]. The receiver fails if the Pipeline ends before the result has arrived.
+    pub fn probe(
+        &self,
+        operation: pipeline_operation::Operation,
+    ) -> oneshot::Receiver<pipeline_result::Result> {
+        let (caller, result) = oneshot::channel();
+        self.queues.lock().unwrap().unsent_probes.push_back(Probe { operation, caller });
+        self.wake.notify_one();
+        result
+    }
+
     /// Returns the next message, or None if nothing waits or too much is in flight.
     pub fn take(&self) -> Option<Batch> {
         let mut guard = self.queues.lock().unwrap();
         let queues = &mut *guard;
+        if let Some(Probe { operation, caller }) = queues.unsent_probes.pop_front() {
+            queues.probers.push_back(caller);
+            queues.owed_count += 1;
+            self.taken.notify_one();
+            let operations =
+                vec![v1::PipelineOperation { request_id: 0, operation: Some(operation) }];
+            return Some(Batch {
+                operations,
+                consistency: Consistency::Unspecified,
+                first_outstanding: 0,
+            });
+        }
         if queues.message_ends.len() >= MESSAGES_MAX {
             return None;
         }
@@ -156,14 +191,27 @@ impl Backlog {
         }
         queues.message_ends.push_back(operations.last()?.request_id);
         let first_outstanding = queues.unanswered.front()?.message.request_id;
+        queues.owed_count += operations.len();
         self.taken.notify_one();
         Some(Batch { operations, consistency, first_outstanding })
     }
 
     /// Returns once the server owes an answer, even if the operation's caller has given up.
     pub async fn awaits_answer(&self) {
-        while self.queues.lock().unwrap().unanswered.is_empty() {
+        while self.queues.lock().unwrap().owed_count == 0 {
             self.taken.notified().await;
+        }
+    }
+
+    /// Notes that a message has arrived. The results of probes are removed from it, and passed to
+    /// their callers.
+    pub fn arrived(&self, response: &mut v1::PipelineResponse) {
+        let mut queues = self.queues.lock().unwrap();
+        queues.owed_count = queues.owed_count.saturating_sub(response.results.len());
+        for probed in response.results.extract_if(.., |result| result.request_id == 0) {
+            if let Some((caller, result)) = queues.probers.pop_front().zip(probed.result) {
+                let _ = caller.send(result); // It fails if the caller has given up.
+            }
         }
     }
 
@@ -214,6 +262,9 @@ impl Backlog {
         queues.waiting.retain(|operation| !operation.caller.is_closed());
         queues.waiting.make_contiguous().sort_by_key(|operation| operation.message.request_id);
         queues.message_ends.clear();
+        queues.unsent_probes.clear();
+        queues.probers.clear();
+        queues.owed_count = 0;
         self.wake.notify_one();
     }
 

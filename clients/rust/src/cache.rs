@@ -79,13 +79,12 @@ impl TreeCache {
     }
 
     /// Reports whether changes do not reach the copy at present: its session is suspended or lost,
-    /// it is shut out or has yet to catch up, or it has ended.
+    /// the stream of the watches is down or late, it is shut out or has yet to catch up, or it has
+    /// ended.
     pub fn is_stale(&self) -> bool {
         let source = self.shared.state.lock().unwrap().source.clone();
         source.is_none_or(|(life, inbox)| {
-            life.is_behind()
-                || !life.is_alive()
-                || inbox.upgrade().is_none_or(|inbox| inbox.has_ended())
+            life.is_behind() || inbox.upgrade().is_none_or(|inbox| inbox.has_ended())
         })
     }
 

@@ -9,14 +9,19 @@ use tokio::time::{Instant, timeout};
 
 use crate::credentials::DENIED_PAUSE;
 use crate::exit::ExitGuard;
+use crate::life::Life;
 use crate::own_holds::OwnHold;
+use crate::own_node::OwnNode;
 use crate::session::ENDLESS;
 use crate::silence::{ATTEMPT_MAX, bounded};
 use crate::successors::REFUSED_PAUSE;
-use crate::v1::latest::election_service_client::ElectionServiceClient;
-use crate::v1::latest::lock_service_client::LockServiceClient;
-use crate::v1::latest::{CampaignRequest, LockRequest, ResignRequest, UnlockRequest};
-use crate::v1::{CampaignResponse, EventKind, GetRequest, LockResponse, Stat, WatchTarget};
+use crate::v1::election_service_client::ElectionServiceClient;
+use crate::v1::lock_service_client::LockServiceClient;
+use crate::v1::{
+    CampaignRequest, CampaignResponse, EventKind, LockRequest, LockResponse, ResignRequest,
+    UnlockRequest, WatchTarget,
+};
+use crate::watches::STALL_INTERVAL;
 use crate::{Connection, Error, Reason, Result, Session, Watch, runtime, watch_node};
 
 /// Time for the server's answer to arrive after the timeout of a wait.
@@ -107,7 +112,7 @@ pub(crate) struct Claim {
 
 impl Claim {
     /// Waits until a new claim is granted. Returns it with the watch of its node, unless the
-    /// server has refused that.
+    /// server has refused that or is slow to start it.
     pub async fn granted(
         session: &Session,
         service: Service,
@@ -167,11 +172,8 @@ impl Claim {
             };
             let ownership_path = claim.place.ownership_path.clone();
             claim.leaving = Some(UnlockRequest { ownership_path, ..Default::default() });
-            if is_session_place(&claim.place.ownership_path) {
-                return Err(Error::outdated("the locks and elections"));
-            }
             session.received(claim.place.header).await;
-            match claim.watch().await {
+            match claim.confirm().await {
                 // The place was deleted as soon as it was granted.
                 Err(error) if error.reason == Reason::NoNode => {}
                 Err(error) if is_outdated(&error) => {}
@@ -183,21 +185,30 @@ impl Claim {
         }
     }
 
-    /// Returns when the place is lost, with the reason. Without a watch, it polls.
+    /// Returns when the place is lost, with the reason. While no watch works, it polls.
     pub async fn lost(&self, mut watch: Option<Watch>) -> Error {
+        let life = self.session.life();
+        let node = self.node(&life);
         loop {
-            if let Some(watch) = watch {
-                let why = deletion(watch).await;
-                if why.reason != Reason::Compacted && !why.is_refusal() {
-                    return why;
-                }
-            } else if let Ok(end) = timeout(REFUSED_PAUSE, self.session.life().ended()).await {
-                return end;
-            }
-            watch = match self.watch().await {
-                Ok(anew) => anew,
-                Err(error) => return error,
+            let why = match watch.take() {
+                Some(watch) => select! {
+                    why = deletion(watch) => why,
+                    why = node.poll_while_behind() => why,
+                },
+                None => select! {
+                    anew = self.watch_again() => match anew {
+                        Ok(anew) => {
+                            watch = Some(anew);
+                            continue;
+                        }
+                        Err(why) => why,
+                    },
+                    why = node.poll() => why,
+                },
             };
+            if why.reason != Reason::Compacted && !why.is_refusal() {
+                return why;
+            }
         }
     }
 
@@ -207,27 +218,37 @@ impl Claim {
         self.service.leave(self.session.clone(), request).await
     }
 
-    /// Returns None if the server refuses the watch. Fails with NO_NODE if the place is gone.
-    async fn watch(&self) -> Result<Option<Watch>> {
-        let path = &self.place.ownership_path;
-        let is_place = |stat: Option<Stat>| {
-            stat.is_some_and(|stat| stat.create_revision == self.place.fencing_token)
-        };
-        let target = WatchTarget { with_data: false, ..watch_node(path) };
-        let watch = match self.session.watch_state(target).await {
-            Ok(watch) if is_place(watch.initial.first().and_then(|node| node.stat)) => {
-                return Ok(Some(watch));
-            }
-            Err(error) if !error.is_refusal() => return Err(error),
-            watch => watch.ok(),
-        };
-        // The initial state also omits a place that the session may not read. The watch reports the
-        // deletion of such a place all the same.
-        let request = GetRequest { path: path.clone(), without_data: true, ..Default::default() };
-        match self.session.get(request).await {
-            Ok(node) if !is_place(node.stat) => Err(Error::no_node(path, "was deleted")),
-            Err(error) if !error.is_refusal() && !error.is_hidden() => Err(error),
-            _ => Ok(watch),
+    fn node<'a>(&'a self, life: &'a Life) -> OwnNode<'a> {
+        OwnNode {
+            life,
+            path: &self.place.ownership_path,
+            create_revision: self.place.fencing_token,
+        }
+    }
+
+    /// Fails with NO_NODE if the place is gone. Returns its watch, if that starts at once.
+    async fn confirm(&self) -> Result<Option<Watch>> {
+        match timeout(STALL_INTERVAL, self.watch()).await {
+            Ok(Ok(watch)) => Ok(Some(watch)),
+            Ok(Err(error)) if !error.is_refusal() => Err(error),
+            _ => self.node(&self.session.life()).check().await.map(|()| None),
+        }
+    }
+
+    async fn watch_again(&self) -> Result<Watch> {
+        match timeout(REFUSED_PAUSE, self.session.life().ended()).await {
+            Ok(end) => Err(end),
+            Err(_) => self.watch().await,
+        }
+    }
+
+    /// Fails with NO_NODE if the place is gone.
+    async fn watch(&self) -> Result<Watch> {
+        let target = WatchTarget { with_data: false, ..watch_node(&self.place.ownership_path) };
+        let watch = self.session.watch_state(target).await?;
+        match watch.initial.first().and_then(|node| node.stat) {
+            Some(stat) if stat.create_revision == self.place.fencing_token => Ok(watch),
+            _ => Err(self.node(&self.session.life()).deleted()),
         }
     }
 }
@@ -289,10 +310,4 @@ impl Drop for Claim {
             });
         }
     }
-}
-
-/// Reports whether a server has ignored the claim, so that all calls of the session share a place.
-fn is_session_place(path: &str) -> bool {
-    let is_id = |id: &str| id.len() == 16 && id.bytes().all(|digit| digit.is_ascii_hexdigit());
-    path.rsplit_once("/session-").is_some_and(|(_, id)| is_id(id))
 }

@@ -50,18 +50,18 @@ fn read_certificates(path: &Path) -> Result<Vec<u8>> {
 }
 
 fn read_pem(path: &Path, label: &str) -> Result<Vec<u8>> {
-    let text = clean("file", &read(path, PEM_BYTES_MAX)?, label);
+    let text = clean("file", read(path, PEM_BYTES_MAX)?.as_bytes(), label);
     text.map(Vec::from).map_err(|_| in_file(path, &format!("there is no PEM {label} in it")))
 }
 
-pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>> {
+pub(crate) fn read(path: &Path, bytes_max: u64) -> Result<String> {
     let mut bytes = Vec::new();
     match File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut bytes)) {
         Err(why) => Err(in_file(path, &format!("the file cannot be read: {why}"))),
         Ok(size) if size as u64 > bytes_max => {
             Err(in_file(path, &format!("the file has more than {bytes_max} bytes")))
         }
-        Ok(_) => Ok(bytes),
+        Ok(_) => decode(&bytes).map(String::from).map_err(|why| in_file(path, why)),
     }
 }
 
@@ -70,8 +70,8 @@ pub(crate) fn in_file(path: &Path, why: &str) -> Error {
 }
 
 /// Returns all lines of a file, without the blanks around each.
-pub(crate) fn trimmed_lines(bytes: &[u8]) -> Vec<String> {
-    let text = decode(bytes).replace("\r\n", "\n");
+pub(crate) fn trimmed_lines(text: &str) -> Vec<String> {
+    let text = text.replace("\r\n", "\n");
     text.split(['\r', '\n']).map(|line| trim_blanks(line).into()).collect()
 }
 
@@ -79,9 +79,9 @@ pub(crate) fn trim_blanks(text: &str) -> &str {
     text.trim_matches(|one: char| one.is_whitespace() || matches!(one, '\u{200b}' | '\u{feff}'))
 }
 
-fn parse_identities(bytes: &[u8]) -> std::result::Result<Vec<String>, String> {
+fn parse_identities(text: &str) -> std::result::Result<Vec<String>, String> {
     let mut identities = Vec::new();
-    for (number, line) in (1..).zip(trimmed_lines(bytes)) {
+    for (number, line) in (1..).zip(trimmed_lines(text)) {
         if !line.is_empty() && !line.starts_with('#') {
             check_identity(&line).map_err(|why| format!("line {number}: {why}"))?;
             identities.push(line);
@@ -95,7 +95,7 @@ fn parse_identities(bytes: &[u8]) -> std::result::Result<Vec<String>, String> {
 }
 
 pub(crate) fn check_identity(line: &str) -> std::result::Result<(), &'static str> {
-    if line.contains(|one: char| one.is_ascii_control() || one == char::REPLACEMENT_CHARACTER) {
+    if line.contains(|one: char| one.is_ascii_control()) {
         return Err("a credential must be UTF-8 without control characters");
     }
     let is_of_scheme = |one: char| one.is_ascii_alphanumeric() || "-_.".contains(one);
@@ -106,48 +106,56 @@ pub(crate) fn check_identity(line: &str) -> std::result::Result<(), &'static str
     }
 }
 
-/// Decodes UTF-8, or UTF-16 with a byte order mark, which is what Windows PowerShell writes. Bytes
-/// that are not valid become the replacement character.
-fn decode(bytes: &[u8]) -> String {
-    let unit = match bytes {
-        [0xff, 0xfe, ..] => u16::from_le_bytes,
-        [0xfe, 0xff, ..] => u16::from_be_bytes,
-        _ => return String::from_utf8_lossy(bytes).into(),
-    };
-    let units: Vec<_> = bytes.as_chunks().0.iter().copied().map(unit).collect();
-    String::from_utf16_lossy(&units)
+/// Returns the text of a file. A byte order mark stays, and counts as a blank.
+pub(crate) fn decode(bytes: &[u8]) -> std::result::Result<&str, &'static str> {
+    // UTF-16 without a byte order mark is valid UTF-8, in which every other byte is null.
+    let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
+    text.ok_or("the file must be UTF-8; save it as UTF-8")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::parse_identities;
+    use super::{parse_identities, read_identities, read_tls};
+    use crate::profile::Profile;
 
     #[test]
     fn identities_read_the_same_however_an_editor_saves_them() {
         let text = "# note: mine\n\n  digest:ann:a b#c, \t\ndigest:bob:grün";
         let windows = format!("\u{feff}{}\r\n", text.replace('\n', "\r\n"));
-        for bytes in [
-            text.as_bytes().to_vec(),
-            text.replace('\n', "\r").into_bytes(),
-            [b"# gr\xfcn\n", text.as_bytes()].concat(),
-            windows.encode_utf16().flat_map(u16::to_le_bytes).collect(),
-            windows.encode_utf16().flat_map(u16::to_be_bytes).collect(),
-            windows.into_bytes(),
-        ] {
-            assert_eq!(parse_identities(&bytes).unwrap(), ["digest:ann:a b#c,", "digest:bob:grün"]);
+        for saved in [text, &text.replace('\n', "\r"), &windows] {
+            assert_eq!(parse_identities(saved).unwrap(), ["digest:ann:a b#c,", "digest:bob:grün"]);
+        }
+    }
+
+    #[test]
+    fn files_must_be_utf8() {
+        let path = std::env::temp_dir().join(format!("pando-encoding-{}", std::process::id()));
+        let wide = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in
+            [wide("digest:a:b"), wide("\u{feff}digest:a:b"), b"# gr\xfcn\ndigest:a:b".to_vec()]
+        {
+            std::fs::write(&path, bytes).unwrap();
+            let errors = [
+                read_identities(&path).err(),
+                read_tls(&path, None).err(),
+                Profile::read(&path).err(),
+            ];
+            std::fs::remove_file(&path).unwrap();
+            for error in errors.map(|error| error.expect("it was read").message) {
+                assert!(error.starts_with(&format!("{}: the file must be UTF-8", path.display())));
+            }
         }
     }
 
     #[test]
     fn errors_name_the_line_and_not_the_password() {
         for line in [
-            &b"secret"[..],
-            b"\"digest:ann:secret\"",
-            b"PANDO_AUTH=digest:ann:secret",
-            b"digest:ann:secret\xfc",
-            b"digest:ann:secret\x1b",
+            "secret",
+            "\"digest:ann:secret\"",
+            "PANDO_AUTH=digest:ann:secret",
+            "digest:ann:secret\x1b",
         ] {
-            let why = parse_identities(&[b"digest:bob:x\r\n\r\n", line].concat()).unwrap_err();
+            let why = parse_identities(&format!("digest:bob:x\r\n\r\n{line}")).unwrap_err();
             assert!(why.starts_with("line 3: ") && !why.contains("secret"), "{why}");
         }
     }
@@ -155,7 +163,7 @@ mod tests {
     #[test]
     fn a_file_without_an_identity_is_refused() {
         for text in ["", " \n\n", "# digest:ann:secret\n"] {
-            assert!(parse_identities(text.as_bytes()).unwrap_err().contains("no credential"));
+            assert!(parse_identities(text).unwrap_err().contains("no credential"));
         }
     }
 }

@@ -2,17 +2,19 @@ use std::convert::Infallible;
 use std::future::{Future, IntoFuture};
 use std::ops::Deref;
 use std::pin::Pin;
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use tokio::select;
 use tokio::sync::{broadcast, watch};
+use tokio::time::Instant;
 use tokio_stream::wrappers::BroadcastStream;
 use tokio_stream::{Stream, StreamExt};
 
 use crate::claim::Service;
 use crate::connection::next;
+use crate::life::Life;
 use crate::silence::bounded;
 use crate::succession::Succession;
 use crate::v1::election_service_client::ElectionServiceClient;
@@ -22,6 +24,8 @@ use crate::v1::{
 use crate::{Acquire, Error, Lock, Reason, Result, Session, runtime};
 
 const UNREAD_LEADERS_MAX: usize = 256;
+/// The time in which a stream that replaces a healthy one must answer.
+const REPLACEMENT_MAX: Duration = Duration::from_secs(1);
 
 type Observed = Result<Option<ElectionLeader>>;
 
@@ -51,15 +55,16 @@ impl Session {
         let name = path.into();
         let sessions = Succession::new(self, format!("the observer of {name}"));
         let denial = sessions.denial();
+        let (source, followed) = watch::channel(None);
         runtime::spawn(async move {
             select! {
-                Err(error) = follow(sessions, &name, &sender) => if error.reason != Reason::Closed {
+                Err(error) = follow(sessions, &name, &sender, &source) => if error.reason != Reason::Closed {
                     let _ = sender.send(Err(error));
                 },
                 () = sender.closed() => {}
             }
         });
-        Observer { leaders: leaders.into(), denial, _session: self.clone() }
+        Observer { leaders: leaders.into(), denial, source: followed, _session: self.clone() }
     }
 }
 
@@ -112,11 +117,32 @@ impl Deref for Leadership {
     }
 }
 
+/// The stream that has answered an observer last.
+struct Source {
+    life: Arc<Life>,
+    /// When it was given up to be replaced. None: it is open.
+    left_at: Option<Instant>,
+}
+
+/// Marks the source as given up when its attempt is dropped.
+struct Attempt<'a>(&'a watch::Sender<Option<Source>>);
+
+impl Drop for Attempt<'_> {
+    fn drop(&mut self) {
+        self.0.send_modify(|source| {
+            if let Some(source) = source {
+                source.left_at.get_or_insert_with(Instant::now);
+            }
+        });
+    }
+}
+
 /// Delivers the leader of an election, and then each change: another leader, new data, or none.
 /// Keeps the latest 256 unread changes.
 pub struct Observer {
     leaders: BroadcastStream<Observed>,
     denial: watch::Receiver<Option<Error>>,
+    source: watch::Receiver<Option<Source>>,
     _session: Session,
 }
 
@@ -124,6 +150,14 @@ impl Observer {
     /// Returns None after the session was closed. An error is the last item. Cancel safe.
     pub async fn next(&mut self) -> Option<Result<Option<ElectionLeader>>> {
         StreamExt::next(self).await
+    }
+
+    /// Reports whether the last leader may be out of date: the observer has no stream to a server,
+    /// its session is suspended or lost, or it has ended.
+    pub fn is_stale(&self) -> bool {
+        self.source.borrow().as_ref().is_none_or(|Source { life, left_at }| {
+            life.is_behind() || left_at.is_some_and(|at| at.elapsed() > REPLACEMENT_MAX)
+        })
     }
 
     /// Returns PERMISSION_DENIED or UNAUTHENTICATED while the observer is shut out. It keeps
@@ -151,6 +185,7 @@ async fn follow(
     mut sessions: Succession,
     name: &str,
     leaders: &broadcast::Sender<Observed>,
+    source: &watch::Sender<Option<Source>>,
 ) -> Result<Infallible> {
     let last = Mutex::new(None::<ObserveResponse>);
     let tell = &|response: ObserveResponse| {
@@ -168,7 +203,7 @@ async fn follow(
         }
     };
     loop {
-        let Err(error) = read_leaders(&mut sessions, name, tell).await;
+        let Err(error) = read_leaders(&mut sessions, name, tell, source).await;
         let has_opened = last.lock().unwrap().is_some();
         sessions.recover(error, has_opened).await?;
     }
@@ -179,6 +214,7 @@ async fn read_leaders(
     sessions: &mut Succession,
     name: &str,
     tell: &impl Fn(ObserveResponse),
+    source: &watch::Sender<Option<Source>>,
 ) -> Result<Infallible> {
     let (session, sessions) = (&sessions.session().await?, &*sessions);
     let read = |connection, header| async move {
@@ -192,13 +228,20 @@ async fn read_leaders(
             let response = next(&mut stream).await?;
             session.life().heard(response.header);
             sessions.note_access();
+            source.send_replace(Some(Source { life: session.life(), left_at: None }));
             tell(response);
         }
     };
     // OVERLOADED is returned as a result instead of an error, because `call_on_each_link` would
     // retry it too soon.
     let attempt = |connection, header| async move {
-        let Err(error): Result<Infallible> = bounded(read(connection, header)).await;
+        let _attempt = Attempt(source);
+        let reading = async {
+            let failed: Result<Infallible> = read(connection, header).await;
+            source.send_replace(None);
+            failed
+        };
+        let Err(error) = bounded(reading).await;
         if error.reason == Reason::Overloaded {
             return Ok(error);
         }

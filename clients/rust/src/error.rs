@@ -106,13 +106,6 @@ impl Error {
         error
     }
 
-    pub(crate) fn outdated(feature: &str) -> Self {
-        let message = format!(
-            "the server does not support {feature} of this client: upgrade the servers first"
-        );
-        Self::new(Reason::Unimplemented, Code::Unimplemented, message)
-    }
-
     pub(crate) fn compare_failed() -> Self {
         let message = "a condition of the transaction does not hold";
         Self::new(Reason::CompareFailed, Code::FailedPrecondition, message)

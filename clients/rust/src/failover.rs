@@ -17,7 +17,6 @@ use crate::link::Link;
 use crate::logging::log;
 use crate::resolver::{Address, Resolver};
 use crate::search::Search;
-use crate::v1::namespace_service_client::NamespaceServiceClient;
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::{Connection, Error, Event, Reason, Result, v1};
 
@@ -245,7 +244,7 @@ async fn attach<'a>(
 ) -> Result<Link<'a>> {
     let channel = match channel {
         Some(channel) => channel,
-        None => connect(life, address, credentials).await?,
+        None => address.connect(credentials.tls.as_ref()).await?,
     };
     life.set_identities(credentials.identities.clone());
     if life.id() == 0 {
@@ -257,20 +256,9 @@ async fn attach<'a>(
     Ok(link)
 }
 
-/// Connects to `address`, and lets the server check the session's root.
-async fn connect(life: &Life, address: &Address, credentials: &Credentials) -> Result<Channel> {
-    let channel = address.connect(credentials.tls.as_ref()).await?;
-    if life.config.options.root().is_none() {
-        return Ok(channel);
-    }
-    let mut client = NamespaceServiceClient::new(credentials.sign(life, &channel));
-    client.get_root(v1::GetRootRequest::default()).await?;
-    Ok(channel)
-}
-
 /// Succeeds if the server belongs to the session's ensemble, and has caught up with its leader.
 async fn probe(life: &Life, address: &Address, credentials: &Credentials) -> Result<Channel> {
-    let channel = connect(life, address, credentials).await?;
+    let channel = address.connect(credentials.tls.as_ref()).await?;
     let header = Some(v1::RequestHeader { session_id: 0, ..life.header() });
     tree(&credentials.sign(life, &channel)).sync(v1::SyncRequest { header }).await?;
     Ok(channel)

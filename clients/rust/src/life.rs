@@ -21,7 +21,7 @@ use crate::logging::log;
 use crate::own_holds::OwnHolds;
 use crate::silence::SilenceLimit;
 use crate::v1;
-use crate::v1::latest::session_service_client::SessionServiceClient;
+use crate::v1::session_service_client::SessionServiceClient;
 use crate::watches::Watches;
 use crate::{Error, Reason, Result};
 
@@ -30,7 +30,6 @@ struct Standing {
     cluster_id: u64,
     revision: i64,
     id: i64,
-    shares_data: bool,
     last_claim: i64,
     timeout: Duration,
     signer: Signer,
@@ -38,8 +37,6 @@ struct Standing {
     /// While there is no channel, what was wrong with each server that was tried.
     problem: Option<String>,
     event: Option<Event>,
-    /// Set from a suspension until the watches have the events that they missed.
-    is_behind: bool,
     /// Exists from `close` until the end.
     closing: Option<ExitGuard>,
     end: Option<Error>,
@@ -74,14 +71,12 @@ impl Life {
             cluster_id: options.cluster_id,
             revision: 0,
             id: 0,
-            shares_data: false,
             last_claim: 0,
             timeout: options.session_timeout,
             signer: Signer::new(&config)?,
             channel: None,
             problem: None,
             event: None,
-            is_behind: false,
             closing: None,
             end: None,
         };
@@ -113,7 +108,6 @@ impl Life {
         self.heard(opened.header);
         let mut standing = self.standing.lock().unwrap();
         standing.id = opened.session_id;
-        standing.shares_data = opened.accepts_shared_data;
         standing.signer = standing.signer.clone().with_token(&opened.token);
         standing.timeout = Duration::from_millis(u64::try_from(opened.timeout_ms).unwrap_or(0));
         Ok(())
@@ -161,7 +155,9 @@ impl Life {
     pub fn emit(&self, event: Event) {
         let mut standing = self.standing.lock().unwrap();
         standing.event = Some(event);
-        standing.is_behind |= event == Event::Suspended;
+        if event == Event::Suspended {
+            self.watches.set_behind(true);
+        }
         self.events.emit(event);
     }
 
@@ -251,11 +247,6 @@ impl Life {
         self.standing.lock().unwrap().id
     }
 
-    /// This is `OpenResponse::accepts_shared_data`.
-    pub fn shares_data(&self) -> bool {
-        self.standing.lock().unwrap().shares_data
-    }
-
     pub fn timeout(&self) -> Duration {
         self.standing.lock().unwrap().timeout
     }
@@ -270,17 +261,9 @@ impl Life {
         matches!(self.event(), Some(Event::Connected | Event::Reconnected))
     }
 
+    /// Reports whether the watches may lack events: they are behind, or the session may have ended.
     pub fn is_behind(&self) -> bool {
-        self.standing.lock().unwrap().is_behind
-    }
-
-    /// Returns once the watches have all events up to the session's attachment.
-    pub async fn catch_up(&self) {
-        if self.is_behind() {
-            let revision = self.header().min_revision;
-            self.watches.precede(&v1::ResponseHeader { revision, ..Default::default() }).await;
-            self.standing.lock().unwrap().is_behind = false;
-        }
+        self.watches.is_behind() || !self.is_alive()
     }
 
     /// Returns the connection, None while there is none, or an error if the session has ended.

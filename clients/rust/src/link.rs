@@ -1,10 +1,12 @@
 //! The connection to the server that a session is attached to: a Pipeline, a KeepAlive and a
-//! WatchMany stream. It ends when the first of them fails. The session then tries the next server.
+//! WatchMany stream. It ends when one of the first two fails, or the third cannot be opened again.
+//! The session then tries the next server.
 
+use std::collections::VecDeque;
 use std::future::pending;
 use std::time::Duration;
 
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio::{join, select};
 use tokio_stream::wrappers::ReceiverStream;
@@ -16,6 +18,7 @@ use crate::life::Life;
 use crate::silence::{SilenceLimit, fell_silent};
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::v1::{self, SessionState};
+use crate::watches::STALL_INTERVAL;
 use crate::{Error, Reason, Result};
 
 /// KeepAlives per session timeout. A server that does not answer one within a sixth of the timeout
@@ -27,6 +30,9 @@ const PATIENCE_PER_TIMEOUT: u32 = 6;
 const NO_LEADER_PAUSE: Duration = Duration::from_millis(200);
 const NO_LEADER_MAX: Duration = Duration::from_secs(1);
 const REOPEN_PAUSE: Duration = Duration::from_millis(20);
+/// The pause before a WatchMany is opened again doubles up to [`STALL_INTERVAL`]. After this many
+/// failures in a row, which take about four seconds, the session tries its next endpoint.
+const WATCH_FAILURES_MAX: u32 = 12;
 /// A WatchMany that is silent for this long, or for half of the session's timeout if that is longer,
 /// is opened again.
 const WATCH_SILENCE_BASE: Duration = Duration::from_secs(30);
@@ -56,12 +62,35 @@ impl<'a> Link<'a> {
     /// Runs the streams until the first of them fails, and returns its error.
     pub async fn serve(self) -> Error {
         let Self { life, connection, requests, mut responses, .. } = self;
+        let renewals = watch::Sender::new(v1::ResponseHeader::default());
+        let endless =
+            async { join!(send(life, requests), catch_up(life), await_events(life, &renewals)) };
         select! {
-            _ = async { join!(send(life, requests), life.catch_up()) } => unreachable!("it never ends by itself"),
+            _ = endless => unreachable!("it never ends by itself"),
             Err(error) = receive(life, &mut responses) => error,
-            Err(error) = keep_alive(life, &connection) => error,
-            Err(error) = watch(life, &connection) => error,
+            Err(error) = keep_alive(life, &connection, &renewals) => error,
+            Err(error) = run_watches(life, &connection) => error,
         }
+    }
+}
+
+/// Whenever the watches are behind, notes when they have all events that the session knows of.
+async fn catch_up(life: &Life) {
+    loop {
+        life.watches.fallen_behind().await;
+        let revision = life.header().min_revision;
+        life.watches.precede(&v1::ResponseHeader { revision, ..Default::default() }).await;
+        life.watches.set_behind(false);
+    }
+}
+
+/// Waits for the events that precede each heartbeat's answer, so that even an idle session notices
+/// when the WatchMany does not deliver one.
+async fn await_events(life: &Life, renewals: &watch::Sender<v1::ResponseHeader>) {
+    let mut renewals = renewals.subscribe();
+    while renewals.changed().await.is_ok() {
+        let header = *renewals.borrow_and_update();
+        life.watches.precede(&header).await;
     }
 }
 
@@ -89,45 +118,60 @@ async fn receive(
     responses: &mut Streaming<v1::PipelineResponse>,
 ) -> Result<std::convert::Infallible> {
     let base = life.timeout() / 2;
+    // These wait for events. The stream is read meanwhile, because the results of probes do not.
+    let mut held: VecDeque<v1::PipelineResponse> = VecDeque::new();
     loop {
         let limit = life.pipeline_silence.of(base);
         let silence = async {
             life.backlog.awaits_answer().await;
             sleep(limit).await;
         };
-        let response = select! {
+        let first = held.front().and_then(|response| response.header).unwrap_or_default();
+        select! {
             biased;
-            response = next(responses) => response?,
+            () = life.watches.precede(&first), if !held.is_empty() => {
+                life.heard(Some(first));
+                life.backlog.answer(held.pop_front().expect("it is not empty"))?;
+            }
+            response = next(responses) => {
+                let mut response = response?;
+                life.pipeline_silence.reset();
+                life.backlog.arrived(&mut response);
+                if !response.results.is_empty() {
+                    held.push_back(response);
+                }
+            }
             () = silence => {
                 life.pipeline_silence.double();
                 return Err(fell_silent(limit));
             }
-        };
-        life.pipeline_silence.reset();
-        life.watches.precede(&response.header.unwrap_or_default()).await;
-        life.heard(response.header);
-        life.backlog.answer(response)?;
+        }
     }
 }
 
-/// Reports whether a KeepAlive or WatchMany stream is opened again on the same link. Behind a proxy,
-/// it can reach another server than the Pipeline, which has not heard of the session yet, or ends
-/// the stream when it hears of the attachment. If the session has really moved, the Pipeline ends.
-fn should_reopen(error: &Error) -> bool {
-    matches!(error.reason, Reason::Behind | Reason::SessionMoved)
-}
-
-async fn keep_alive(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
+/// Passes the header of each answer that renews the session to `renewals`.
+async fn keep_alive(
+    life: &Life,
+    connection: &Connection,
+    renewals: &watch::Sender<v1::ResponseHeader>,
+) -> Result<std::convert::Infallible> {
     loop {
-        let Err(error) = beat(life, connection).await;
-        if !should_reopen(&error) {
+        let Err(error) = beat(life, connection, renewals).await;
+        // Behind a proxy, this stream can reach another server than the Pipeline, which has not
+        // heard of the session yet, or ends the stream when it hears of the attachment. If the
+        // session has really moved, the Pipeline ends too.
+        if !matches!(error.reason, Reason::Behind | Reason::SessionMoved) {
             return Err(error);
         }
         sleep(REOPEN_PAUSE).await;
     }
 }
 
-async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
+async fn beat(
+    life: &Life,
+    connection: &Connection,
+    renewals: &watch::Sender<v1::ResponseHeader>,
+) -> Result<std::convert::Infallible> {
     let session_timeout = life.timeout();
     let patience = session_timeout / PATIENCE_PER_TIMEOUT;
     let silent = |_| Error::no_server("the server does not answer");
@@ -154,6 +198,7 @@ async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infa
             SessionState::Ok => {
                 let left = u64::try_from(answer.time_left_ms).unwrap_or(0);
                 life.renew(sent + Duration::from_millis(left));
+                renewals.send_replace(answer.header.unwrap_or_default());
                 leader_lost = None;
                 session_timeout / BEATS_PER_TIMEOUT
             }
@@ -167,8 +212,9 @@ async fn beat(life: &Life, connection: &Connection) -> Result<std::convert::Infa
 }
 
 /// Runs the WatchMany stream, from when the session first has a watch.
-async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
+async fn run_watches(life: &Life, connection: &Connection) -> Result<std::convert::Infallible> {
     let silence = SilenceLimit::default();
+    let mut failures_count = 0;
     loop {
         let (requests, stream) = mpsc::channel(1);
         let first = life.watches.next_request().await;
@@ -183,25 +229,30 @@ async fn watch(life: &Life, connection: &Connection) -> Result<std::convert::Inf
         };
         let end = select! {
             never = send => never,
-            end = read_watches(life, connection, stream, &silence) => end,
+            end = read_watches(life, connection, stream, &silence, &mut failures_count) => end,
         };
-        match end {
-            Err(error) if !should_reopen(&error) => return Err(error),
-            Err(_) => {
-                life.watches.disconnected();
-                sleep(REOPEN_PAUSE).await;
-            }
-            Ok(()) => life.watches.disconnected(),
+        // Behind a proxy, this stream can fail while the session's server is well. The link then
+        // stays, so that holders can check their places over its Pipeline.
+        if let Err(error) = end.map_err(Error::of_own_call)
+            && (error.is_final() || failures_count == WATCH_FAILURES_MAX)
+        {
+            return Err(error);
         }
+        life.watches.disconnected();
+        life.watches.set_behind(true);
+        sleep(STALL_INTERVAL.min(REOPEN_PAUSE * (1 << failures_count))).await;
+        failures_count = WATCH_FAILURES_MAX.min(failures_count + 1);
     }
 }
 
-/// Reads a WatchMany stream until it fails. Returns `Ok` if it has been silent for too long.
+/// Reads a WatchMany stream until it fails. Returns `Ok` if it has been silent for too long. Each
+/// message resets `failures_count`.
 async fn read_watches(
     life: &Life,
     connection: &Connection,
     requests: mpsc::Receiver<v1::WatchManyRequest>,
     silence: &SilenceLimit,
+    failures_count: &mut u32,
 ) -> Result<()> {
     let base = WATCH_SILENCE_BASE.max(life.timeout() / 2);
     let mut client = tree(connection);
@@ -211,6 +262,7 @@ async fn read_watches(
     let mut has_answered = false;
     while let Ok(response) = silence.apply(base, next(&mut stream)).await {
         let response = response?;
+        *failures_count = 0;
         if std::mem::replace(&mut has_answered, true) {
             silence.reset();
         }

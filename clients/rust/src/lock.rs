@@ -10,8 +10,7 @@ use crate::claim::{Claim, Service};
 use crate::exit::ExitGuard;
 use crate::session::ENDLESS;
 use crate::transaction::equals;
-use crate::v1::latest::LockRequest;
-use crate::v1::{Compare, CompareSubject, LockMode};
+use crate::v1::{Compare, CompareSubject, LockMode, LockRequest};
 use crate::{Error, Result, Session, runtime};
 
 impl Session {

@@ -77,13 +77,8 @@ impl Node {
     /// Replaces the data, or creates a persistent node with its missing parents, in one atomic
     /// step. Returns the new Stat.
     pub async fn put(&self, data: impl Into<Vec<u8>>) -> Result<Stat> {
-        let data = data.into();
-        let mut create = v1::CreateRequest { create_parents: true, ..Default::default() };
-        // If the servers support it, the create omits its path and data and takes those of the set,
-        // so that the data is sent only once.
-        if !self.session.life().shares_data() {
-            (create.path, create.data) = (self.path.clone(), Some(data.clone()));
-        }
+        // A create without a path takes the path and the data of the set, so the data is sent once.
+        let create = v1::CreateRequest { create_parents: true, ..Default::default() };
         let set = self.session.transaction().when_exists(&self.path).set(&self.path, data);
         let written = set.otherwise().operation(Operation::Create(create)).commit().await;
         match written.map_err(without_transaction)?.results.pop().and_then(|last| last.result) {

@@ -1,5 +1,6 @@
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
+use crate::credential_files::{decode, trimmed_lines};
 use crate::{Error, Result};
 
 /// Returns a configuration for [`crate::Options::tls`] from the contents of PEM files, which may
@@ -45,15 +46,9 @@ pub(crate) fn with_tls(endpoint: Endpoint, config: &ClientTlsConfig) -> Result<E
 }
 
 pub(crate) fn clean(name: &str, text: &[u8], label: &str) -> Result<String> {
-    // PEM is ASCII, so all other bytes are dropped. That removes byte order marks, and decodes
-    // UTF-16.
-    let ascii: String = text
-        .iter()
-        .filter(|byte| (1..=b'~').contains(byte))
-        .map(|&byte| char::from(byte))
-        .collect();
-    let lines: Vec<_> =
-        ascii.split(['\r', '\n']).map(str::trim).filter(|line| !line.is_empty()).collect();
+    let text = decode(text).map_err(|why| Error::invalid(format!("tls {name}: {why}")))?;
+    let mut lines = trimmed_lines(text);
+    lines.retain(|line| !line.is_empty());
     let end = format!("{label}-----");
     if !lines.iter().any(|line| line.starts_with("-----BEGIN ") && line.ends_with(&end)) {
         return Err(Error::invalid(format!(

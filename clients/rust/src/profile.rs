@@ -57,10 +57,9 @@ struct Parts {
 }
 
 impl Parts {
-    fn parse(bytes: &[u8]) -> Checked<Self> {
-        demand(bytes.len() <= BYTES_MAX, "it is larger than 1 MiB")?;
-        let lines = trimmed_lines(bytes);
-        demand(!lines.concat().contains('\0'), "it is not text; save it as UTF-8")?;
+    fn parse(text: &str) -> Checked<Self> {
+        demand(text.len() <= BYTES_MAX, "it is larger than 1 MiB")?;
+        let lines = trimmed_lines(text);
         let mut lines = (1..).zip(lines).filter(|(_, line)| !line.is_empty());
         let mut parts = Self::default();
         while let Some((number, line)) = lines.next() {
@@ -171,7 +170,7 @@ fn is_endpoint(item: &str) -> bool {
     bracketed.map_or(is_word(host, "_.-"), |inner| is_word(inner, "_.-:%"))
         && is_word(port, "")
         && port.parse::<u16>().is_ok_and(|port| port > 0)
-        && !root.contains(|one: char| one.is_ascii_control() || " \u{fffd}".contains(one))
+        && !root.contains(|one: char| one.is_ascii_control() || one == ' ')
 }
 
 /// Reports whether `text` is not empty, and has only letters, digits and these `signs`.

@@ -1,4 +1,5 @@
 use std::convert::Infallible;
+use std::future::pending;
 use std::sync::Arc;
 
 use tokio::select;
@@ -6,6 +7,7 @@ use tokio::sync::{Mutex, oneshot, watch};
 use tokio::time::{sleep, timeout};
 
 use crate::exit::ExitGuard;
+use crate::own_node::OwnNode;
 use crate::session::ENDLESS;
 use crate::succession::Succession;
 use crate::successors::REFUSED_PAUSE;
@@ -265,7 +267,15 @@ impl Keeper {
                 self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
             }
             loop {
-                let last = match watch.next_revisions().await {
+                let events = select! {
+                    events = watch.next_revisions() => events,
+                    // The node is restored when the watch reports its deletion.
+                    () = self.deleted_unseen() => {
+                        self.note_node(None);
+                        continue;
+                    }
+                };
+                let last = match events {
                     Err(error) if error.is_hidden() => break,
                     events => events?.pop().filter(|last| last.kind() != EventKind::Deleted),
                 };
@@ -277,6 +287,18 @@ impl Keeper {
                 }
             }
         }
+    }
+
+    /// Returns if the node is found to be gone while its watch is behind.
+    async fn deleted_unseen(&self) {
+        let own = {
+            let status = self.status.borrow();
+            status.own.clone().filter(|_| status.is_present)
+        };
+        let Some((session, create_revision)) = own else { return pending().await };
+        OwnNode { life: &session.life(), path: &self.path, create_revision }
+            .poll_while_behind()
+            .await;
     }
 
     /// Tries to create the first node, and tells `first` if that succeeds. A path that is taken is

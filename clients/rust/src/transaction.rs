@@ -109,7 +109,11 @@ impl Transaction {
 
     /// Fails the transaction unless the node exists, with the expected version.
     pub fn check(self, path: impl Into<String>, expected_version: Option<i64>) -> Self {
-        self.operation(Operation::Check(v1::CheckOperation { path: path.into(), expected_version }))
+        self.operation(Operation::Check(v1::CheckOperation {
+            path: path.into(),
+            expected_version,
+            ..Default::default()
+        }))
     }
 
     pub fn get(self, path: impl Into<String>) -> Self {

@@ -58,6 +58,13 @@ impl Watch {
         self.len() == 0
     }
 
+    /// Reports whether events do not reach the watch at present: its session is suspended, its
+    /// stream is down or late, it has too many unread events, or it has ended.
+    pub fn is_stale(&self) -> bool {
+        let unread = self.inbox.unread.lock().unwrap();
+        self.home.is_behind() || unread.lagging || unread.end.is_some()
+    }
+
     /// Returns the watch's queue, which knows of the watch's end before any reader does.
     pub(crate) fn inbox(&self) -> Weak<Inbox> {
         Arc::downgrade(&self.inbox)

@@ -7,10 +7,12 @@
 //! ```
 
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::mem::take;
+use std::mem::{replace, take};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use tokio::sync::{Notify, oneshot, watch};
+use tokio::time::timeout;
 
 use crate::backlog::measure;
 use crate::inbox::Inbox;
@@ -19,6 +21,8 @@ use crate::target::matches;
 use crate::v1::{self, WalkEntry, WatchEvent};
 use crate::{Error, Result};
 
+/// How long the stream may owe a message before the watches count as behind.
+pub(crate) const STALL_INTERVAL: Duration = Duration::from_millis(500);
 /// Limit of a message with more than one change.
 const BATCH_BYTES_MAX: usize = 1 << 20;
 /// Limit of a single watch. Every server accepts a message of 4 MiB, including its header.
@@ -262,6 +266,9 @@ pub(crate) struct Watches {
     changed: Notify,
     /// Changes when a response that waits for events may be due.
     moved: watch::Sender<()>,
+    /// True from a suspension, or a stall of the stream, until the watches have the events that
+    /// they missed.
+    behind: watch::Sender<bool>,
     state: Mutex<State>,
 }
 
@@ -339,7 +346,24 @@ impl Watches {
     /// Waits until the watches have all events that precede a response with this header.
     pub async fn precede(&self, header: &v1::ResponseHeader) {
         let mut moved = self.moved.subscribe();
-        while !self.update(|state| state.passed(header)) && moved.changed().await.is_ok() {}
+        while !self.update(|state| state.passed(header)) {
+            if timeout(STALL_INTERVAL, moved.changed()).await.is_err() {
+                self.set_behind(true);
+            }
+        }
+    }
+
+    pub fn is_behind(&self) -> bool {
+        *self.behind.borrow()
+    }
+
+    pub fn set_behind(&self, is_behind: bool) {
+        self.behind.send_if_modified(|behind| replace(behind, is_behind) != is_behind);
+    }
+
+    /// Returns as soon as the watches are behind.
+    pub async fn fallen_behind(&self) {
+        let _ = self.behind.subscribe().wait_for(|behind| *behind).await; // `self` has the sender
     }
 
     /// Ends all watches. Later ones fail with `end`.

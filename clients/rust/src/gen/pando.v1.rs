@@ -33,6 +33,7 @@ pub struct RequestHeader {
     pub consistency: i32,
 }
 /// Returned with every response.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResponseHeader {
     /// A random id, constant for the life of the ensemble.
@@ -56,6 +57,7 @@ pub struct ResponseHeader {
     pub stream_revision: i64,
 }
 /// Metadata of a node. ZooKeeper's names are in parentheses.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Stat {
     /// The revision that created the node (czxid).
@@ -119,6 +121,7 @@ pub struct AclEntry {
     pub identity: ::core::option::Option<Identity>,
 }
 /// The failure of one operation of a Pipeline: the status that a separate call would have returned.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct OperationError {
     /// The gRPC status code.
@@ -407,6 +410,7 @@ pub struct StatusRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Status of one member.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MemberStatus {
     /// Member id, chosen by its operator.
@@ -436,9 +440,28 @@ pub struct MemberStatus {
     /// Addresses of the member.
     #[prost(message, optional, tag = "9")]
     pub addresses: ::core::option::Option<ServerAddresses>,
+    /// The leader's verdict on the member. Only healthy voters count when you ask whether one can
+    /// stop.
+    #[prost(enumeration = "MemberHealth", tag = "10")]
+    pub health: i32,
+    /// Whether a server with the member's id is connected that does not have the member's data.
+    #[prost(bool, tag = "11")]
+    pub lost_data: bool,
+    /// How long ago the member was replaced by a server that had come back without its data. 0: that
+    /// has not happened since the server that answered was started.
+    #[prost(int64, tag = "12")]
+    pub rejoined_ago_ms: i64,
+    /// Memory that the tree takes on the member. Set only in the row of the server that answered.
+    #[prost(int64, tag = "13")]
+    pub tree_bytes: i64,
+    /// The limit on tree_bytes, at which the member refuses writes that would grow the tree. Set only
+    /// in the row of the server that answered.
+    #[prost(int64, tag = "14")]
+    pub tree_bytes_max: i64,
 }
 /// What a server knows about itself, also if it belongs to no ensemble.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[non_exhaustive]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ServerState {
     /// Its --id.
     #[prost(int64, tag = "1")]
@@ -464,8 +487,33 @@ pub struct ServerState {
     /// Revision of the last entry in its log, which need not be committed.
     #[prost(int64, tag = "8")]
     pub last_log_revision: i64,
+    /// One of empty, restored, disowned, joining, repairing and member.
+    #[prost(string, tag = "9")]
+    pub phase: ::prost::alloc::string::String,
+    /// Itself and, while it belongs to no ensemble, the servers that are connected to it or are in its
+    /// --initial-cluster. Each has the role that it would have as a member.
+    #[prost(message, repeated, tag = "10")]
+    pub known_servers: ::prost::alloc::vec::Vec<Member>,
+    /// Differs after each restart.
+    #[prost(fixed64, tag = "11")]
+    pub start_id: u64,
+    /// Why the Restore or RecoverQuorum has failed for which it has last restarted.
+    #[prost(string, tag = "12")]
+    pub restore_error: ::prost::alloc::string::String,
+    /// Whether it has built a successor, and waits for FinishSuccessor.
+    #[prost(bool, tag = "13")]
+    pub has_unfinished_successor: bool,
+    /// Id of the ensemble for which it has stopped serving. It keeps its data until an operator
+    /// decides between the two. 0: it has not stopped for another ensemble.
+    #[prost(fixed64, tag = "14")]
+    pub rival_cluster_id: u64,
+    /// Ids of the members in whose place a server of another founding with the same cluster id has
+    /// last called.
+    #[prost(int64, repeated, tag = "15")]
+    pub other_founding_ids: ::prost::alloc::vec::Vec<i64>,
 }
 /// What an ensemble that began with ZooKeeper's data remembers of that.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ZooKeeperMove {
     /// Newest zxid of the data that was converted.
@@ -479,6 +527,7 @@ pub struct ZooKeeperMove {
     pub enforces_quotas: bool,
 }
 /// A node that has used three quarters of the 2^31 sequence numbers that ZooKeeper clients can read.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HighSequence {
     /// Path of the node.
@@ -489,6 +538,7 @@ pub struct HighSequence {
     pub next_sequence: i64,
 }
 /// Status of the ensemble.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct StatusResponse {
     /// Its cluster_id is 0 until the ensemble is formed.
@@ -506,6 +556,9 @@ pub struct StatusResponse {
     /// At most 20, the highest first.
     #[prost(message, repeated, tag = "5")]
     pub high_sequences: ::prost::alloc::vec::Vec<HighSequence>,
+    /// The server that answered.
+    #[prost(message, optional, tag = "6")]
+    pub server: ::core::option::Option<ServerState>,
 }
 /// A member, as recorded in the membership.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -530,6 +583,9 @@ pub struct Member {
     /// may be the version that the ensemble runs instead.
     #[prost(int32, tag = "6")]
     pub machine_version_max: i32,
+    /// Whether the member is a learner that the leader promotes once it has caught up.
+    #[prost(bool, tag = "7")]
+    pub becomes_voter: bool,
 }
 /// Request for the members.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -539,6 +595,7 @@ pub struct ListMembersRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// The members of the ensemble.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListMembersResponse {
     /// State of the server that answered.
@@ -564,8 +621,13 @@ pub struct AddMemberRequest {
     /// server first connects.
     #[prost(fixed64, tag = "4")]
     pub storage_id: u64,
+    /// If set, the leader promotes the learner once it has caught up; the server need not run yet.
+    /// This also applies to a learner that exists. INVALID_ARGUMENT until all servers support it.
+    #[prost(bool, tag = "5")]
+    pub becomes_voter: bool,
 }
 /// Confirms that the learner is a member.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct AddMemberResponse {
     /// Its revision is that of the change.
@@ -586,6 +648,7 @@ pub struct PromoteMemberRequest {
     pub id: i64,
 }
 /// Confirms that the learner is a voter.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PromoteMemberResponse {
     /// Its revision is that of the change.
@@ -606,6 +669,7 @@ pub struct RemoveMemberRequest {
     pub id: i64,
 }
 /// Confirms that the member is removed.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct RemoveMemberResponse {
     /// Its revision is that of the change.
@@ -626,6 +690,7 @@ pub struct TransferLeadershipRequest {
     pub id: i64,
 }
 /// Confirms that the leadership has been transferred.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransferLeadershipResponse {
     /// State of the server that answered.
@@ -644,6 +709,7 @@ pub struct SnapshotRequest {
 }
 /// Part of a backup. All chunks together form a file in the format of docs/formats/snapshot.md. The
 /// server creates it while sending, so its size is known only at the end.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SnapshotResponse {
     /// Present in every part.
@@ -674,6 +740,7 @@ pub struct DigestRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Digest of the replicated state.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DigestResponse {
     /// State of the server that answered.
@@ -697,6 +764,7 @@ pub struct FinalizeMoveRequest {
     pub enforce_quotas: bool,
 }
 /// Confirms that the move is final.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FinalizeMoveResponse {
     /// Its revision is that of the change.
@@ -711,6 +779,7 @@ pub struct BootstrapRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Confirms that the ensemble exists.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct BootstrapResponse {
     /// Its cluster_id is that of the ensemble.
@@ -726,8 +795,18 @@ pub struct RecoverQuorumRequest {
     /// Identifies the caller.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<RequestHeader>,
+    /// ServerState.storage_id of the server that is meant. 0: any server.
+    #[prost(fixed64, tag = "2")]
+    pub storage_id: u64,
+    /// The successor's revisions begin above this one.
+    #[prost(int64, tag = "3")]
+    pub above_revision: i64,
+    /// As in RestoreRequest.
+    #[prost(int64, tag = "4")]
+    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RecoverQuorumResponse {
     /// Its cluster_id is still the old one.
@@ -742,6 +821,7 @@ pub struct FinalizeUpgradeRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Confirms that the upgrade is final.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FinalizeUpgradeResponse {
     /// At its revision, the ensemble runs the new version.
@@ -765,6 +845,7 @@ pub struct UploadBackupRequest {
     pub chunk: ::prost::alloc::vec::Vec<u8>,
 }
 /// Confirms that the server has the part.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UploadBackupResponse {
     /// State of the server that answered.
@@ -789,8 +870,14 @@ pub struct RestoreRequest {
     /// The successor's revisions begin above this one.
     #[prost(int64, tag = "5")]
     pub above_revision: i64,
+    /// If set, the successor serves only after FinishSuccessor. If that has not come this long after
+    /// the server's restart, or if the server restarts again, it goes back to its old data. At most an
+    /// hour. 0: the successor is finished as soon as the server has restarted.
+    #[prost(int64, tag = "6")]
+    pub finish_within_ms: i64,
 }
 /// Confirms that the server is about to restart.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RestoreResponse {
     /// Its cluster_id is still the old one.
@@ -819,6 +906,7 @@ pub struct FinishSuccessorRequest {
     pub replaced_storage_ids: ::prost::alloc::vec::Vec<u64>,
 }
 /// Confirms that the successor is finished.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FinishSuccessorResponse {
     /// State of the server that answered.
@@ -838,8 +926,13 @@ pub struct FollowSuccessorRequest {
     /// Cluster id of the successor.
     #[prost(fixed64, tag = "3")]
     pub successor_id: u64,
+    /// For a successor that is unfinished: the storage id that its server had before. A call from that
+    /// data directory shows that the successor was abandoned, and this server then puts its data back.
+    #[prost(fixed64, tag = "4")]
+    pub source_storage_id: u64,
 }
 /// Confirms that the server belongs to the successor, or is about to restart.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct FollowSuccessorResponse {
     /// State of the server that answered.
@@ -872,6 +965,7 @@ pub struct WithdrawRequest {
     pub withdrawals: ::prost::alloc::vec::Vec<Withdrawal>,
 }
 /// Confirms that the credentials are withdrawn.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WithdrawResponse {
     /// State of the server that answered.
@@ -879,6 +973,7 @@ pub struct WithdrawResponse {
     pub header: ::core::option::Option<ResponseHeader>,
 }
 /// A certificate that a client has presented.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ClientCertificate {
     /// Its subject, as in an identity of the scheme x509.
@@ -908,6 +1003,7 @@ pub struct DescribeServerRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// The set-up of the server that answered. It has no private key and no password.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct DescribeServerResponse {
     /// State of the server that answered.
@@ -1020,7 +1116,7 @@ impl MemberRole {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
 pub enum MemberHealth {
-    /// This server knows no verdict: there is no leader, or not all servers are upgraded.
+    /// This server knows no verdict: for example, there is no leader.
     Unspecified = 0,
     /// It acknowledges writes in time.
     Healthy = 1,
@@ -1698,8 +1794,15 @@ pub struct CampaignRequest {
     /// Data that others see of the candidate, such as its address. At most 64 KiB.
     #[prost(bytes = "vec", tag = "4")]
     pub data: ::prost::alloc::vec::Vec<u8>,
+    /// See LockRequest.claim_id.
+    #[prost(int64, tag = "5")]
+    pub claim_id: i64,
+    /// See LockRequest.keep_place.
+    #[prost(bool, tag = "6")]
+    pub keep_place: bool,
 }
 /// Confirms that the caller is elected.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CampaignResponse {
     /// State of the server that answered.
@@ -1722,8 +1825,15 @@ pub struct ResignRequest {
     /// The ownership_path that Campaign returned. Empty: `name` and `claim_id` identify the candidacy.
     #[prost(string, tag = "2")]
     pub ownership_path: ::prost::alloc::string::String,
+    /// The name passed to Campaign. For a caller that has cancelled the call or lost its response.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// The claim_id passed to Campaign.
+    #[prost(int64, tag = "4")]
+    pub claim_id: i64,
 }
 /// Confirms that the candidacy has ended.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ResignResponse {
     /// Its revision is that at which the candidacy ended.
@@ -1741,6 +1851,7 @@ pub struct LeaderRequest {
     pub name: ::prost::alloc::string::String,
 }
 /// An elected leader.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ElectionLeader {
     /// The session that was elected.
@@ -1757,6 +1868,7 @@ pub struct ElectionLeader {
     pub data: ::prost::alloc::vec::Vec<u8>,
 }
 /// The current leader.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LeaderResponse {
     /// State of the server that answered.
@@ -1777,6 +1889,7 @@ pub struct ObserveRequest {
     pub name: ::prost::alloc::string::String,
 }
 /// The leader as of header.revision.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ObserveResponse {
     /// Its revision is at least that of the change of leader.
@@ -2030,6 +2143,7 @@ pub struct CreateRequest {
     pub creates_min: i64,
 }
 /// Result of Create.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateResponse {
     /// Absent inside a Pipeline or a transaction.
@@ -2059,6 +2173,7 @@ pub struct GetRequest {
     pub without_data: bool,
 }
 /// Data and Stat of a node.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetResponse {
     /// Absent inside a Pipeline or a transaction.
@@ -2088,6 +2203,7 @@ pub struct SetRequest {
     pub expected_version: ::core::option::Option<i64>,
 }
 /// Result of Set.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SetResponse {
     /// Absent inside a Pipeline or a transaction.
@@ -2114,6 +2230,7 @@ pub struct DeleteRequest {
     pub recursive: bool,
 }
 /// Result of Delete.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteResponse {
     /// Absent inside a Pipeline or a transaction.
@@ -2150,6 +2267,7 @@ pub struct ListRequest {
     pub with_data: bool,
 }
 /// One child of a node.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListEntry {
     /// Last component of its path.
@@ -2163,6 +2281,7 @@ pub struct ListEntry {
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// One page of children.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListResponse {
     /// Absent inside a Pipeline.
@@ -2198,6 +2317,7 @@ pub struct WalkRequest {
     pub with_acl: bool,
 }
 /// One node of a subtree.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WalkEntry {
     /// Full path of the node.
@@ -2212,8 +2332,15 @@ pub struct WalkEntry {
     /// Present if requested.
     #[prost(message, repeated, tag = "4")]
     pub acl: ::prost::alloc::vec::Vec<AclEntry>,
+    /// Set by Walk, unless the server is too old. Not set in the initial state of a watch.
+    #[prost(enumeration = "NodeKind", tag = "5")]
+    pub kind: i32,
+    /// For a TTL node in a Walk.
+    #[prost(int64, tag = "6")]
+    pub ttl_ms: i64,
 }
 /// Part of a subtree.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WalkResponse {
     /// Present in every part.
@@ -2237,6 +2364,7 @@ pub struct GetAclRequest {
     pub path: ::prost::alloc::string::String,
 }
 /// ACL of a node.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetAclResponse {
     /// Absent inside a Pipeline.
@@ -2271,6 +2399,7 @@ pub struct SetAclRequest {
     pub recursive: bool,
 }
 /// Result of SetAcl.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SetAclResponse {
     /// Absent inside a Pipeline or a transaction.
@@ -2313,8 +2442,13 @@ pub struct CheckOperation {
     /// Fails unless Stat.version equals this. Absent: any version.
     #[prost(int64, optional, tag = "2")]
     pub expected_version: ::core::option::Option<i64>,
+    /// Fails with BAD_VERSION unless Stat.acl_version equals this in its lower 32 bits. Absent: any
+    /// version.
+    #[prost(int64, optional, tag = "3")]
+    pub expected_acl_version: ::core::option::Option<i64>,
 }
 /// Result of a CheckOperation that held.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CheckResult {}
 /// Gives a copy of a node the counters and times of its original, so that applications that count
@@ -2347,6 +2481,7 @@ pub struct ImportStatOperation {
     pub mtime_ms: ::core::option::Option<i64>,
 }
 /// Result of an ImportStatOperation.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ImportStatResult {
     /// Stat of the node afterwards.
@@ -2357,12 +2492,13 @@ pub struct ImportStatResult {
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactOperation {
     /// Exactly one must be set.
-    #[prost(oneof = "transact_operation::Operation", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "transact_operation::Operation", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub operation: ::core::option::Option<transact_operation::Operation>,
 }
 /// Nested message and enum types in `TransactOperation`.
 pub mod transact_operation {
     /// Exactly one must be set.
+    #[non_exhaustive]
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Operation {
         /// See TreeService.Create.
@@ -2383,6 +2519,9 @@ pub mod transact_operation {
         /// See TreeService.Get.
         #[prost(message, tag = "6")]
         Get(super::GetRequest),
+        /// Raises the node's counters and sets its times.
+        #[prost(message, tag = "7")]
+        ImportStat(super::ImportStatOperation),
     }
 }
 /// Request to run a transaction.
@@ -2399,20 +2538,22 @@ pub struct TransactRequest {
     pub then_operations: ::prost::alloc::vec::Vec<TransactOperation>,
     /// May be empty: the transaction then changes nothing. If this is one create with an empty path
     /// and no data, and then_operations is one set, the create takes the path and the data of that
-    /// set. Older servers refuse this form; see OpenResponse.accepts_shared_data.
+    /// set.
     #[prost(message, repeated, tag = "4")]
     pub else_operations: ::prost::alloc::vec::Vec<TransactOperation>,
 }
 /// Result of one operation of a transaction. The response's own header is absent.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct TransactResult {
     /// The field with the same name as the operation's.
-    #[prost(oneof = "transact_result::Result", tags = "1, 2, 3, 4, 5, 6")]
+    #[prost(oneof = "transact_result::Result", tags = "1, 2, 3, 4, 5, 6, 7")]
     pub result: ::core::option::Option<transact_result::Result>,
 }
 /// Nested message and enum types in `TransactResult`.
 pub mod transact_result {
     /// The field with the same name as the operation's.
+    #[non_exhaustive]
     #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
     pub enum Result {
         /// Result of create.
@@ -2433,9 +2574,13 @@ pub mod transact_result {
         /// Result of get.
         #[prost(message, tag = "6")]
         Get(super::GetResponse),
+        /// Result of import_stat.
+        #[prost(message, tag = "7")]
+        ImportStat(super::ImportStatResult),
     }
 }
 /// Result of a transaction that was applied.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct TransactResponse {
     /// Absent inside a Pipeline.
@@ -2490,6 +2635,7 @@ pub struct WatchRequest {
 }
 /// One change of one node. Contains nothing specific to a stream, so that a server can serialise
 /// each event once for all streams.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchEvent {
     /// Revision of the change.
@@ -2511,6 +2657,7 @@ pub struct WatchEvent {
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
 /// Events, part of the initial state, or, if it has neither, a progress message. At most 3 MiB.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchResponse {
     /// The server's state when it made the message. Do not resume from header.revision; use
@@ -2573,6 +2720,7 @@ pub struct WatchManyRequest {
     pub report_revision: i64,
 }
 /// Part of the initial state of a watch with send_initial.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchInitial {
     /// The watch.
@@ -2583,6 +2731,7 @@ pub struct WatchInitial {
     pub nodes: ::prost::alloc::vec::Vec<WalkEntry>,
 }
 /// Confirms that a watch is active and that its initial state, if any, is complete.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchStarted {
     /// The watch.
@@ -2593,6 +2742,7 @@ pub struct WatchStarted {
     pub progress_revision: i64,
 }
 /// The watches that one event is for.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct WatchMatch {
     /// At least one, each once.
@@ -2600,6 +2750,7 @@ pub struct WatchMatch {
     pub watch_ids: ::prost::alloc::vec::Vec<i64>,
 }
 /// The end of a watch. Nothing more is sent for it, and its id may be used again.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchEnded {
     /// The watch.
@@ -2613,6 +2764,7 @@ pub struct WatchEnded {
 }
 /// What has happened to the watches of a stream. Process the fields in the order of their numbers.
 /// At most 3 MiB. The first response answers the first request, even if that is empty.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchManyResponse {
     /// The server's state when it made the message. The stream_revision of a response that is about a
@@ -2653,6 +2805,7 @@ pub struct SyncRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Confirms that the server is up to date.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SyncResponse {
     /// Absent inside a Pipeline. Its revision is at least that of the newest write committed when the
@@ -2668,6 +2821,7 @@ pub struct WhoAmIRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// The caller's identities.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WhoAmIResponse {
     /// State of the server that answered.
@@ -2696,6 +2850,7 @@ pub struct PipelineOperation {
 /// Nested message and enum types in `PipelineOperation`.
 pub mod pipeline_operation {
     /// Exactly one must be set.
+    #[non_exhaustive]
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Operation {
         /// See TreeService.Create.
@@ -2741,6 +2896,7 @@ pub struct PipelineRequest {
     pub operations: ::prost::alloc::vec::Vec<PipelineOperation>,
 }
 /// Result of one operation of a Pipeline. The response's own header is absent.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PipelineResult {
     /// The request_id of the operation.
@@ -2757,6 +2913,7 @@ pub struct PipelineResult {
 /// Nested message and enum types in `PipelineResult`.
 pub mod pipeline_result {
     /// The field with the same name as the operation's, or an error.
+    #[non_exhaustive]
     #[derive(Clone, PartialEq, ::prost::Oneof)]
     pub enum Result {
         /// The operation failed. Nothing was changed, unless the metadata has maybe_applied.
@@ -2792,6 +2949,7 @@ pub mod pipeline_result {
     }
 }
 /// Results in the order of their operations. A response has as many as are ready, at most 3 MiB.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct PipelineResponse {
     /// Its revision is the highest of the results; its stream_revision applies to all of them.
@@ -3486,6 +3644,7 @@ pub mod tree_service_client {
     }
 }
 /// Who made a change. Empty if the ensemble did, for an expired session or a container or TTL node.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Author {
     /// Its address and identities, separated by spaces: "ip:10.0.0.7 digest:ann".
@@ -3499,7 +3658,8 @@ pub struct Author {
     pub name: ::prost::alloc::string::String,
 }
 /// One change.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[non_exhaustive]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct HistoryEntry {
     /// The change, as a watch reports it.
     #[prost(message, optional, tag = "1")]
@@ -3510,6 +3670,22 @@ pub struct HistoryEntry {
     /// Who made it. Absent: unknown, because an older version of Pando logged it.
     #[prost(message, optional, tag = "3")]
     pub author: ::core::option::Option<Author>,
+    /// With with_previous: the node before the change, unless the change has created it. Its Stat's
+    /// fields about children are those at the change. An older version of Pando logged neither its
+    /// kind nor an ACL that was replaced; these are then absent.
+    #[prost(message, optional, tag = "4")]
+    pub previous: ::core::option::Option<WalkEntry>,
+    /// `previous` lacks its data and, if the change is a set, the Stat's fields about the data. The
+    /// node's change before this one has them, if it is still kept.
+    #[prost(bool, tag = "5")]
+    pub previous_data_omitted: bool,
+    /// With with_previous: the caller may not read the node as it was, so `previous` is absent. The
+    /// event of a creation or a deletion then has only its revision, kind and path.
+    #[prost(bool, tag = "6")]
+    pub unreadable: bool,
+    /// The node was in a namespace that has been removed since. Only the superuser sees such changes.
+    #[prost(bool, tag = "7")]
+    pub namespace_removed: bool,
 }
 /// Request for one page of changes.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3535,8 +3711,29 @@ pub struct ListChangesRequest {
     /// The next_page_token of the previous page. Empty: the first page.
     #[prost(bytes = "vec", tag = "7")]
     pub page_token: ::prost::alloc::vec::Vec<u8>,
+    /// Reverses the order. Without a start_revision, the list ends where the change log begins.
+    #[prost(bool, tag = "8")]
+    pub newest_first: bool,
+    /// Maximum number of entries in the page. 0: as many as fit.
+    #[prost(int32, tag = "9")]
+    pub page_size: i32,
+    /// The newest revision to list, which must exist. 0: the present one.
+    #[prost(int64, tag = "10")]
+    pub end_revision: i64,
+    /// Adds what is needed to reconstruct a subtree as it was: the node before each change, and the
+    /// creations and deletions of unreadable nodes whose parents are readable. Fails with
+    /// PERMISSION_DENIED instead of leaving out the changes of a removed namespace.
+    #[prost(bool, tag = "11")]
+    pub with_previous: bool,
+    /// A full change log drops deletions last. This makes the list, oldest_revision and oldest_time_ms
+    /// reach as far back as it has all deletions of nodes that are not ephemeral, except those of
+    /// sequential nodes in their first minute, unless the same request has deleted their parent or a
+    /// command of `pando` has deleted them. Any other change may then be missing.
+    #[prost(bool, tag = "12")]
+    pub allow_gaps: bool,
 }
 /// One page of changes.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListChangesResponse {
     /// State of the server that answered.
@@ -3554,6 +3751,12 @@ pub struct ListChangesResponse {
     /// The same as a time, in milliseconds since 1970. 0: no change was ever dropped.
     #[prost(int64, tag = "5")]
     pub oldest_time_ms: i64,
+    /// As in the request, unless the server is too old to know that field and those after it.
+    #[prost(bool, tag = "6")]
+    pub newest_first: bool,
+    /// The size of this server's change log, beyond which it drops changes. 0: the server is too old.
+    #[prost(int64, tag = "7")]
+    pub log_bytes_max: i64,
 }
 /// Request for a node at a revision.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -3569,6 +3772,7 @@ pub struct GetAtRevisionRequest {
     pub revision: i64,
 }
 /// A node at a revision.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetAtRevisionResponse {
     /// State of the server that answered.
@@ -3747,8 +3951,26 @@ pub struct LockRequest {
     /// Data that Describe returns, for example to identify the client. At most 64 KiB.
     #[prost(bytes = "vec", tag = "4")]
     pub data: ::prost::alloc::vec::Vec<u8>,
+    /// Who else may hold the lock meanwhile. Any but EXCLUSIVE needs a claim_id.
+    #[prost(enumeration = "LockMode", tag = "5")]
+    pub mode: i32,
+    /// For SEMAPHORE, how many may hold it: 1 to 1,000, the same for all in the queue. Otherwise 0.
+    #[prost(int32, tag = "6")]
+    pub permits: i32,
+    /// Chosen by the client for one acquisition, positive and never used again in the session. Each
+    /// claim has its own place, so that threads of one session exclude each other. 0: the session's
+    /// one place.
+    #[prost(int64, tag = "7")]
+    pub claim_id: i64,
+    /// The place stays in the queue if the call is cancelled or its deadline passes. The caller gives
+    /// it up with Unlock, or by letting wait_timeout_ms pass. Such a call can be repeated at intervals
+    /// without a write, so that the caller does not wait for ever on a server that has fallen silent.
+    /// All attempts of a claim must agree on this field.
+    #[prost(bool, tag = "8")]
+    pub keep_place: bool,
 }
 /// An acquired lock.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LockResponse {
     /// State of the server that answered.
@@ -3771,8 +3993,15 @@ pub struct UnlockRequest {
     /// The ownership_path that Lock returned. Empty: `name` and `claim_id` identify the place.
     #[prost(string, tag = "2")]
     pub ownership_path: ::prost::alloc::string::String,
+    /// The name passed to Lock. For a caller that has cancelled the call, or has lost its response.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// The claim_id passed to Lock.
+    #[prost(int64, tag = "4")]
+    pub claim_id: i64,
 }
 /// Confirms that the lock is released.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UnlockResponse {
     /// Its revision is that of the release.
@@ -3790,6 +4019,7 @@ pub struct DescribeRequest {
     pub name: ::prost::alloc::string::String,
 }
 /// One place in a lock's queue.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct LockPlace {
     /// The session that has the place.
@@ -3807,8 +4037,15 @@ pub struct LockPlace {
     /// The data passed to Lock.
     #[prost(bytes = "vec", tag = "5")]
     pub data: ::prost::alloc::vec::Vec<u8>,
+    /// The mode passed to Lock; never UNSPECIFIED.
+    #[prost(enumeration = "LockMode", tag = "6")]
+    pub mode: i32,
+    /// The permits passed to Lock.
+    #[prost(int32, tag = "7")]
+    pub permits: i32,
 }
 /// Holder and queue of a lock.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct DescribeResponse {
     /// State of the server that answered.
@@ -3824,6 +4061,12 @@ pub struct DescribeResponse {
     /// Number of sessions that wait, including those not in `waiting`.
     #[prost(int64, tag = "4")]
     pub waiting_count: i64,
+    /// The other holders of a shared lock or a semaphore. They count towards the limits of `waiting`.
+    #[prost(message, repeated, tag = "5")]
+    pub other_holders: ::prost::alloc::vec::Vec<LockPlace>,
+    /// Number of holders, including `holder` and those not in `other_holders`.
+    #[prost(int64, tag = "6")]
+    pub holders_count: i64,
 }
 /// Who may hold a lock at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -4084,6 +4327,7 @@ pub struct HoldRequest {
     pub acl: ::prost::alloc::vec::Vec<AclEntry>,
 }
 /// The state of a hold.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct HoldResponse {
     /// State of the server that answered.
@@ -4117,6 +4361,7 @@ pub struct ReleaseRequest {
     pub resume_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// Confirms that the hold has ended.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReleaseResponse {
     /// Its revision is that of the release.
@@ -4322,6 +4567,7 @@ pub mod hold_service_client {
     }
 }
 /// A session and its client, as of its latest connection.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SessionDetails {
     /// Session id. That of a session from ZooKeeper may be negative.
@@ -4369,6 +4615,7 @@ pub struct ListSessionsRequest {
     pub after_session_id: i64,
 }
 /// One page of sessions.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListSessionsResponse {
     /// State of the server that answered.
@@ -4392,6 +4639,7 @@ pub struct GetSessionRequest {
     pub session_id: i64,
 }
 /// One session.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetSessionResponse {
     /// State of the server that answered.
@@ -4419,6 +4667,7 @@ pub struct KillSessionRequest {
     pub session_id: i64,
 }
 /// Confirms that the session has ended and its ephemeral nodes are deleted.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct KillSessionResponse {
     /// Its revision is that of the change.
@@ -4439,6 +4688,7 @@ pub struct ListWatchesRequest {
     pub session_id: i64,
 }
 /// A watch and its client.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct WatchDetails {
     /// What it watches.
@@ -4458,6 +4708,7 @@ pub struct WatchDetails {
     pub identities: ::prost::alloc::vec::Vec<Identity>,
 }
 /// One server's watches.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListWatchesResponse {
     /// State of the server that answered.
@@ -4478,6 +4729,7 @@ pub struct GetActivityRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// What a session has done on one server.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct SessionActivity {
     /// Session id.
@@ -4492,6 +4744,7 @@ pub struct SessionActivity {
 }
 /// What one client, or all clients of one path, have asked of one server in the last ten minutes.
 /// The numbers are exact, or lower bounds if more names were busy than the server counts.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Load {
     /// The path, or the client's address, identities and name. It is cut after 512 bytes.
@@ -4505,6 +4758,7 @@ pub struct Load {
     pub bytes: i64,
 }
 /// The activity of one server's sessions.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct GetActivityResponse {
     /// State of the server that answered.
@@ -4513,6 +4767,13 @@ pub struct GetActivityResponse {
     /// Those with requests or watches; of more than 100,000, those with most requests.
     #[prost(message, repeated, tag = "2")]
     pub sessions: ::prost::alloc::vec::Vec<SessionActivity>,
+    /// The 64 clients with most requests, and the 64 with most bytes, whether or not their sessions
+    /// have ended.
+    #[prost(message, repeated, tag = "3")]
+    pub clients: ::prost::alloc::vec::Vec<Load>,
+    /// The same for paths.
+    #[prost(message, repeated, tag = "4")]
+    pub paths: ::prost::alloc::vec::Vec<Load>,
 }
 /// The port that a client uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
@@ -4811,6 +5072,7 @@ pub struct NamespaceMember {
     pub role: i32,
 }
 /// A namespace and its usage.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Namespace {
     /// Path of the namespace's top node.
@@ -4840,9 +5102,12 @@ pub struct Namespace {
     /// The revision that created the namespace.
     #[prost(int64, tag = "9")]
     pub create_revision: i64,
+    /// As in CreateNamespaceRequest.
+    #[prost(bool, tag = "10")]
+    pub members_own_top_node: bool,
 }
 /// Request to create a namespace.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct CreateNamespaceRequest {
     /// Identifies the caller.
     #[prost(message, optional, tag = "1")]
@@ -4853,8 +5118,16 @@ pub struct CreateNamespaceRequest {
     /// Its limits.
     #[prost(message, optional, tag = "3")]
     pub limits: ::core::option::Option<NamespaceLimits>,
+    /// If set, a missing top node is not created. Members with the role WRITE may then create and
+    /// delete it, whatever the ACL of its parent says.
+    #[prost(bool, tag = "4")]
+    pub members_own_top_node: bool,
+    /// Its first members, so that the users of existing nodes are never refused.
+    #[prost(message, repeated, tag = "5")]
+    pub members: ::prost::alloc::vec::Vec<NamespaceMember>,
 }
 /// Confirms that the namespace exists.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CreateNamespaceResponse {
     /// Its revision is that of the change.
@@ -4875,6 +5148,7 @@ pub struct UpdateNamespaceRequest {
     pub limits: ::core::option::Option<NamespaceLimits>,
 }
 /// Confirms the new limits.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct UpdateNamespaceResponse {
     /// Its revision is that of the change.
@@ -4895,6 +5169,7 @@ pub struct DeleteNamespaceRequest {
     pub keep_nodes: bool,
 }
 /// Confirms that the namespace is removed.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct DeleteNamespaceResponse {
     /// Its revision is that of the change.
@@ -4915,6 +5190,7 @@ pub struct ListNamespacesRequest {
     pub after: ::prost::alloc::string::String,
 }
 /// One page of namespaces.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ListNamespacesResponse {
     /// State of the server that answered.
@@ -4941,6 +5217,7 @@ pub struct GrantRequest {
     pub member: ::core::option::Option<NamespaceMember>,
 }
 /// Confirms the role.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GrantResponse {
     /// Its revision is that of the change.
@@ -4961,6 +5238,7 @@ pub struct RevokeRequest {
     pub identity: ::core::option::Option<Identity>,
 }
 /// Confirms that the member is removed.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct RevokeResponse {
     /// Its revision is that of the change.
@@ -4975,6 +5253,7 @@ pub struct GetRootRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// The call's root.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct GetRootResponse {
     /// State of the server that answered.
@@ -5274,9 +5553,8 @@ pub mod namespace_service_client {
                 .insert(GrpcMethod::new("pando.v1.NamespaceService", "Revoke"));
             self.inner.unary(req, path, codec).await
         }
-        /// Returns the call's root. A server without this rpc would ignore a root, so a client with one
-        /// calls this first. It succeeds only if every member of the ensemble knows roots.
-        /// Errors: INVALID_ARGUMENT (the ensemble's upgrade is not finished), NO_LEADER.
+        /// Returns the call's root.
+        /// Errors: NO_LEADER.
         /// Retries: always safe.
         pub async fn get_root(
             &mut self,
@@ -5316,6 +5594,7 @@ pub struct OpenRequest {
     pub timeout_ms: i64,
 }
 /// The new session.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct OpenResponse {
     /// Its revision is the session's id.
@@ -5330,6 +5609,10 @@ pub struct OpenResponse {
     /// The timeout that was granted.
     #[prost(int64, tag = "4")]
     pub timeout_ms: i64,
+    /// Always true: a create may share the data of a set, as described at
+    /// TransactRequest.else_operations.
+    #[prost(bool, tag = "5")]
+    pub accepts_shared_data: bool,
 }
 /// Request to renew a session.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5339,6 +5622,7 @@ pub struct KeepAliveRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Response to a renewal.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct KeepAliveResponse {
     /// State of the server that answered.
@@ -5359,6 +5643,7 @@ pub struct AttachRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Confirms that the session is attached to this server.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AttachResponse {
     /// Its revision is that of the attachment.
@@ -5376,6 +5661,7 @@ pub struct CloseRequest {
     pub header: ::core::option::Option<RequestHeader>,
 }
 /// Confirms that the session has ended.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct CloseResponse {
     /// Its revision is that at which the session ended.
@@ -5396,6 +5682,7 @@ pub struct SessionServiceListRequest {
     pub page_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// A session, as shown to administrators.
+#[non_exhaustive]
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Session {
     /// Session id.
@@ -5415,6 +5702,7 @@ pub struct Session {
     pub attach_revision: i64,
 }
 /// One page of sessions.
+#[non_exhaustive]
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SessionServiceListResponse {
     /// State of the server that answered.

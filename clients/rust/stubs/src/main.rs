@@ -3,116 +3,34 @@
 //!
 //! Not a build.rs, so that users of the crate need neither protoc nor the protos.
 //!
-//! A new field breaks Rust programs that write out a whole struct, or match all of a oneof. So
-//! `pando::v1` lacks the fields of `ADDED_FIELDS`, and `pando::v1::latest` has a second version of
-//! each message and service that they change.
+//! Oneofs, and the messages that only servers send, are `#[non_exhaustive]`, so that a new field
+//! breaks no program. Requests cannot be, because that forbids their literals, even with
+//! `..Default::default()`.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use tonic_prost_build::{Config, FileDescriptorSet, configure};
 
-/// The names of some fields, by their messages.
-type Fields = [(&'static str, &'static [&'static str])];
-
-/// The fields that messages have gained since their first release.
-const ADDED_FIELDS: &Fields = &[
-    ("AddMemberRequest", &["becomes_voter"]),
-    ("CampaignRequest", &["claim_id", "keep_place"]),
-    ("CreateNamespaceRequest", &["members_own_top_node", "members"]),
-    ("DescribeResponse", &["other_holders", "holders_count"]),
-    ("GetActivityResponse", &["clients", "paths"]),
-    ("HistoryEntry", &["previous", "previous_data_omitted", "unreadable", "namespace_removed"]),
-    (
-        "ListChangesRequest",
-        &["newest_first", "page_size", "end_revision", "with_previous", "allow_gaps"],
-    ),
-    ("ListChangesResponse", &["newest_first", "log_bytes_max"]),
-    ("LockPlace", &["mode", "permits"]),
-    ("LockRequest", &["mode", "permits", "claim_id", "keep_place"]),
-    ("Member", &["becomes_voter"]),
-    ("MemberStatus", &["health", "lost_data", "rejoined_ago_ms"]),
-    ("Namespace", &["members_own_top_node"]),
-    ("OpenResponse", &["accepts_shared_data"]),
-    ("ResignRequest", &["name", "claim_id"]),
-    ("StatusResponse", &["server"]),
-    ("TransactOperation", &["import_stat"]),
-    ("TransactResult", &["import_stat"]),
-    ("UnlockRequest", &["name", "claim_id"]),
-    ("WalkEntry", &["kind", "ttl_ms"]),
-];
-
-/// The new fields that `latest` lacks, too. A second version of their messages would change the
-/// type of a field or of an argument that `latest` had in a release.
-const OMITTED_FIELDS: &Fields = &[
-    ("CheckOperation", &["expected_acl_version"]),
-    ("FollowSuccessorRequest", &["source_storage_id"]),
-    ("MemberStatus", &["tree_bytes", "tree_bytes_max"]),
-    ("RecoverQuorumRequest", &["storage_id", "above_revision", "finish_within_ms"]),
-    ("RestoreRequest", &["finish_within_ms"]),
-    (
-        "ServerState",
-        &[
-            "phase",
-            "known_servers",
-            "start_id",
-            "restore_error",
-            "has_unfinished_successor",
-            "rival_cluster_id",
-            "other_founding_ids",
-        ],
-    ),
-];
+/// Returns the full names of the requests, and of all messages in them.
+fn sent_messages(protos: &FileDescriptorSet) -> BTreeSet<String> {
+    let services = protos.file.iter().flat_map(|file| &file.service);
+    let rpcs = services.flat_map(|service| &service.method);
+    let mut unvisited: Vec<_> = rpcs.map(|rpc| rpc.input_type()).collect();
+    let mut sent = BTreeSet::new();
+    while let Some(name) = unvisited.pop() {
+        let mut messages = protos.file.iter().flat_map(|file| &file.message_type);
+        if let Some(message) = messages.find(|message| full_name(message.name()) == name)
+            && sent.insert(name.to_owned())
+        {
+            unvisited.extend(message.field.iter().map(|field| field.type_name()));
+        }
+    }
+    sent
+}
 
 fn full_name(name: &str) -> String {
     format!(".pando.v1.{name}")
-}
-
-fn without(fields: &Fields, mut protos: FileDescriptorSet) -> FileDescriptorSet {
-    for message in protos.file.iter_mut().flat_map(|file| &mut file.message_type) {
-        if let Some((_, added)) = fields.iter().find(|(name, _)| *name == message.name()) {
-            message.field.retain(|field| !added.contains(&field.name()));
-        }
-    }
-    protos
-}
-
-/// Returns the full names of the messages that have an added field, or contain one that has.
-fn changed_messages(protos: &FileDescriptorSet) -> BTreeSet<String> {
-    let mut changed: BTreeSet<_> = ADDED_FIELDS.iter().map(|(name, _)| full_name(name)).collect();
-    loop {
-        let before = changed.len();
-        for message in protos.file.iter().flat_map(|file| &file.message_type) {
-            if message.field.iter().any(|field| changed.contains(field.type_name())) {
-                changed.insert(full_name(message.name()));
-            }
-        }
-        if changed.len() == before {
-            return changed;
-        }
-    }
-}
-
-/// Generates the changed messages and their services, which take all other types from `v1`.
-fn generate_latest(mut protos: FileDescriptorSet, out: &Path) -> std::io::Result<()> {
-    let changed = changed_messages(&protos);
-    let mut generator = configure().build_server(false).out_dir(out);
-    for file in &mut protos.file {
-        let messages = file.message_type.iter().map(|message| message.name());
-        for name in messages.chain(file.enum_type.iter().map(|one| one.name())) {
-            if !changed.contains(&full_name(name)) {
-                generator = generator.extern_path(full_name(name), format!("crate::v1::{name}"));
-            }
-        }
-        let mut methods = file.service.iter().flat_map(|service| &service.method);
-        if !methods
-            .any(|rpc| changed.contains(rpc.input_type()) || changed.contains(rpc.output_type()))
-        {
-            file.service.clear();
-        }
-    }
-    generator.compile_fds(protos)?;
-    std::fs::rename(out.join("pando.v1.rs"), out.join("pando.v1.latest.rs"))
 }
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
@@ -125,8 +43,18 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     paths.sort();
-    let protos = without(OMITTED_FIELDS, Config::new().load_fds(&paths, &["protos"])?);
-    generate_latest(protos.clone(), &out)?;
-    configure().build_server(false).out_dir(out).compile_fds(without(ADDED_FIELDS, protos))?;
-    Ok(())
+    let protos = Config::new().load_fds(&paths, &["protos"])?;
+    let sent = sent_messages(&protos);
+    let mut generator = configure().build_server(false).out_dir(out);
+    for message in protos.file.iter().flat_map(|file| &file.message_type) {
+        let name = full_name(message.name());
+        for oneof in &message.oneof_decl {
+            generator =
+                generator.enum_attribute(format!("{name}.{}", oneof.name()), "#[non_exhaustive]");
+        }
+        if !sent.contains(&name) {
+            generator = generator.message_attribute(name, "#[non_exhaustive]");
+        }
+    }
+    Ok(generator.compile_fds(protos)?)
 }

@@ -149,7 +149,7 @@ async fn register_behind_hidden_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_holder_follows_its_unreadable_place() {
+async fn hidden_place() {
     let mut world = World::new().await;
     let (session, other) =
         (world.connect(world.options()).await, world.connect(world.options()).await);
@@ -164,5 +164,20 @@ async fn a_holder_follows_its_unreadable_place() {
     let lock = soon(waiting).await.unwrap().unwrap();
     other.node(lock.ownership_path()).delete().await.unwrap();
     assert_eq!(soon(lock.lost()).await.reason, Reason::NoNode);
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_unreadable_registration_comes_back() {
+    let mut world = World::new().await;
+    let acl = parse_acl(["world:anyone:w"]).unwrap();
+    let session = world.connect(world.options()).await.with_default_acl(acl);
+    let registration = session.register(format!("{}/ann", world.root), "").await.unwrap();
+    for _ in 0..2 {
+        session.node(registration.path()).delete().await.unwrap();
+        let is_back =
+            async || world.names(&session).await.len() == 1 && registration.is_registered();
+        eventually("the node", is_back).await;
+    }
     world.end().await;
 }

@@ -4,7 +4,6 @@ mod access;
 mod answers;
 mod calls;
 mod credentials;
-mod first_release;
 mod idle;
 mod load;
 mod locks;

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use pando::tonic::{GrpcMethod, Request};
 use pando::v1::election_service_client::ElectionServiceClient;
-use pando::v1::{LeaderRequest, WalkRequest};
-use pando::{Event, Options, Reason, Session, Watch};
-use tokio::time::{sleep, timeout};
+use pando::v1::{LeaderRequest, SetAclRequest, WalkRequest};
+use pando::{Event, Options, Reason, Session, Watch, parse_acl};
+use tokio::time::timeout;
 
 use crate::steered_proxy::SteeredProxy;
-use crate::world::{PATIENCE, World, eventually, failed, soon, until};
+use crate::world::{PATIENCE, World, eventually, failed, lock, soon, until};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -117,14 +118,123 @@ async fn waiter_keeps_position() {
     let waiting = tokio::spawn(waiter.lock(&world.root).into_future());
     has_places(&holder, &world.root, 2).await;
     let queued_at = holder.sync(Default::default()).await.unwrap().header.unwrap().revision;
+    // The server deletes this second place some time after its call has broken, because the request
+    // lacks keep_place. The first place must outlast it.
+    let (bare, name) = (waiter.with_timeout(3 * PATIENCE), world.root.clone());
+    let bare = tokio::spawn(async move { lock(&bare, &name, None).await });
+    has_places(&holder, &world.root, 3).await;
     proxy.steer("Lock", "403");
     world.ask(&format!("cut {front}"));
-    // A server keeps a place without keep_place for 5 s after its call was cancelled.
-    sleep(7 * SECOND).await;
+    has_places(&holder, &world.root, 2).await;
+    bare.abort();
     proxy.steer("Lock", &server);
     held.release().await.unwrap();
     assert!(soon(waiting).await.unwrap().unwrap().fencing_token() <= queued_at);
     waiter.close().await;
+    world.end().await;
+}
+
+/// Each object must notice long before the limit of the stream's silence, which is 30 s.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn watch_without_route() {
+    let mut world = World::new().await;
+    let (proxy, [server, front]) = start(&mut world);
+    let other = world.connect(world.first(1)).await;
+    for fault in ["cut", "silence"] {
+        proxy.steer("WatchMany", &front);
+        let (session, top) = (proxy.connect(lasting(20)).await, format!("{}/{fault}", world.root));
+        let lock = async |name| session.lock(format!("{top}/{name}")).await.unwrap();
+        let (kept, hidden) = (lock("kept").await, lock("hidden").await);
+        let (deleted, replaced) = (lock("deleted").await, lock("replaced").await);
+        let registration = session.register(format!("{top}/ann"), "").await.unwrap();
+        for path in [&kept, &hidden].map(|held| held.ownership_path().into()) {
+            let acl = parse_acl(["world:anyone:w"]).unwrap();
+            session.set_acl(SetAclRequest { path, acl, ..Default::default() }).await.unwrap();
+        }
+        let (cache, watch) =
+            (session.cache(&top).await.unwrap(), session.node(&top).watch().await.unwrap());
+        eventually("they follow", async || !cache.is_stale() && !watch.is_stale()).await;
+
+        proxy.steer("WatchMany", "404");
+        world.ask(&format!("{fault} {front}"));
+        // The answers to these calls wait for events. The checks of the places must pass them.
+        for _ in 0..10 {
+            let _ = session.with_timeout(SECOND / 50).node(&top).set("").await;
+        }
+        let mut removal = other.transaction().delete(registration.path());
+        for held in [&hidden, &deleted, &replaced] {
+            removal = removal.delete(held.ownership_path());
+        }
+        removal.create(replaced.ownership_path(), "").commit().await.unwrap();
+        for held in [&hidden, &deleted, &replaced] {
+            assert_eq!(timeout(20 * SECOND, held.lost()).await.unwrap().reason, Reason::NoNode);
+        }
+        let have_noticed =
+            async || !registration.is_registered() && cache.is_stale() && watch.is_stale();
+        eventually("they notice", have_noticed).await;
+
+        proxy.steer("WatchMany", &server);
+        world.ask(&format!("cut {front}"));
+        let are_back =
+            async || registration.is_registered() && !cache.is_stale() && !watch.is_stale();
+        eventually("they follow again", are_back).await;
+        assert!(kept.is_held());
+        session.close().await;
+    }
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_idle_holder_notices_a_silent_watch() {
+    let mut world = World::new().await;
+    let (proxy, [_, front]) = start(&mut world);
+    proxy.steer("WatchMany", &front);
+    let (session, other) = (proxy.connect(lasting(10)).await, world.connect(world.options()).await);
+    let lock = session.lock(&world.root).await.unwrap();
+    world.ask(&format!("silence {front}"));
+    other.node(lock.ownership_path()).delete().await.unwrap();
+    assert_eq!(timeout(20 * SECOND, lock.lost()).await.unwrap().reason, Reason::NoNode);
+    session.close().await;
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn observer_without_route() {
+    let mut world = World::new().await;
+    let (proxy, [server, front]) = start(&mut world);
+    proxy.steer("Observe", &front);
+    let (session, other) = (proxy.connect(lasting(20)).await, world.connect(world.options()).await);
+    let mut leaders = session.observe(&world.root);
+    assert_eq!(soon(leaders.next()).await.unwrap().unwrap(), None);
+    assert!(!leaders.is_stale());
+    proxy.steer("Observe", "404");
+    world.ask(&format!("cut {front}"));
+    let _leadership = other.campaign(&world.root, "ann").await.unwrap();
+    eventually("it is stale", async || leaders.is_stale()).await;
+    proxy.steer("Observe", &server);
+    assert_eq!(soon(leaders.next()).await.unwrap().unwrap().unwrap().data, b"ann");
+    eventually("it follows", async || !leaders.is_stale()).await;
+    session.close().await;
+    world.end().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_blocked_interceptor_is_no_silent_server() {
+    let world = World::new().await;
+    let options = Options { session_timeout: 12 * SECOND, ..world.options() };
+    let builder =
+        Session::builder(options).ordered_endpoints(true).interceptor(|request: Request<()>| {
+            if request.extensions().get::<GrpcMethod>().unwrap().method() == "WatchMany" {
+                std::thread::sleep(6 * SECOND + SECOND / 10);
+            }
+            Ok(request)
+        });
+    let session = builder.connect().await.unwrap().with_timeout(PATIENCE);
+    let (events, node) = (session.events(), session.node(&world.root));
+    let (written, watch) = tokio::join!(node.set(""), node.watch());
+    assert!(written.is_ok() && watch.is_ok());
+    assert_eq!(events.len(), 1, "the session was suspended");
+    session.close().await;
     world.end().await;
 }
 

@@ -50,22 +50,20 @@ async fn root() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn root_refused() {
     let mut world = World::new().await;
-    let old = world.endpoint("balancer rootless") + &world.root;
     let long = format!("a:1/{}", "x".repeat(4096));
-    for (list, reason, says) in [
-        ("a:1/x,b:2/y", Reason::InvalidArgument, "different roots"),
-        ("a:1/x,b:2", Reason::InvalidArgument, "different roots"),
-        ("a:1/x/", Reason::InvalidArgument, "not a valid path"),
-        ("a:1/x/../y", Reason::InvalidArgument, "not a valid path"),
-        (&long, Reason::InvalidArgument, "not a valid path"),
-        ("a/x", Reason::InvalidArgument, "HOST:PORT"),
-        (&old, Reason::NoServer, "did not reach a Pando server"),
+    for (list, says) in [
+        ("a:1/x,b:2/y", "different roots"),
+        ("a:1/x,b:2", "different roots"),
+        ("a:1/x/", "not a valid path"),
+        ("a:1/x/../y", "not a valid path"),
+        (&long, "not a valid path"),
+        ("a/x", "HOST:PORT"),
     ] {
-        let error = failed(Session::connect(Options::new([list])).await, reason);
+        let error = failed(Session::connect(Options::new([list])).await, Reason::InvalidArgument);
         assert!(error.message.contains(says), "{error}");
     }
     let good = world.endpoints()[0].clone();
-    let session = world.connect(Options::new([old, format!("{good}{}", world.root)])).await;
+    let session = world.connect(Options::new([format!("{good}{}", world.root)])).await;
     create(&session, "/a", false).await;
     let plain = world.connect(Options::new([good + "/"])).await;
     assert_eq!(world.names(&plain).await, ["a"]);

@@ -194,7 +194,7 @@ pub async fn lock(
 pub async fn unlock(session: &Session, place: &LockResponse) -> Result<()> {
     let body = |connection, header| async move {
         let ownership_path = place.ownership_path.clone();
-        let request = UnlockRequest { header: Some(header), ownership_path };
+        let request = UnlockRequest { header: Some(header), ownership_path, ..Default::default() };
         LockServiceClient::new(connection).unlock(request).await?;
         Ok(())
     };
