@@ -176,7 +176,8 @@ class Load(BrowserCase):
         page = self.open("/load")
         rows = page.locator("table", has_text="Paths with most requests").locator("tbody tr")
         expect(rows.first.locator("td")).to_have_text(["/burst/7", re.compile("^4[01]$"), "0 B"])
-        others = rows.filter(has_text=re.compile(r"/burst/\d\d")).locator("td:nth-child(2)")
+        other_path = page.locator("td:first-child", has_text=re.compile(r"/burst/\d\d"))
+        others = rows.filter(has=other_path).locator("td:nth-child(2)")
         self.assertEqual(set(others.all_text_contents()), {"1"})
 
 
