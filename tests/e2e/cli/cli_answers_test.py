@@ -50,7 +50,8 @@ class Statuses(harness.TestCase):
         self.pando("create", "-p", "/app/open")
         self.pando(*ANN, "create", "/app/private", "--acl", "auth::cdrwa")
         self.pando(*ANN, "create", "/app/private/a")
-        for words in (["ls", "-R"], ["tree"], ["acl", "get", "-R"], ["ls", "-l"], ["history", "-r"]):
+        for words in (["ls", "-R"], ["tree"], ["acl", "get", "-R"], ["ls", "-l"],
+                      ["history", "-r"]):
             self.assertIn("open", self.fails(*words, "/app", says="you may not read"))
             self.pando(*ANN, *words, "/app")
         self.assertEqual(self.pando("ls", "/app").stdout, "open\nprivate\n")
