@@ -8,6 +8,7 @@ import struct
 import subprocess
 
 import harness
+from harness import api
 from harness import zookeeper_client as zk
 
 GET_ACL = 6
@@ -106,6 +107,13 @@ def nodes(server):
     return found
 
 
+def namespaces(server):
+    """{path: its limits, its members, and whether they own its top node}."""
+    listed = api.Caller(server.ports[0], user=SUPERUSER).ask("NamespaceService/ListNamespaces")
+    return {one["path"]: {name: one[name] for name in ("limits", "members", "members_own_top_node")
+                          if one.get(name)} for one in listed.get("namespaces", [])}
+
+
 def history(server, top, count=None, last=None):
     """The first `count` changes below `top`, or those up to the one of the path `last`."""
     with superuser(server) as client:
@@ -132,3 +140,25 @@ def take_job(caller, path):
                        header={"session_id": caller.session, "request_id": 1},
                        then_operations=[{"get": {"path": path}}, {"delete": {"path": path}}])
     return taken["results"][0]["get"].get("data")
+
+
+def machine_version(server):
+    """The version of the state machine with which the server runs."""
+    return json.loads(server.http("/diagnostics")[1])["machine_version"]["current"]
+
+
+def keeps_what_a_transaction_read(server):
+    """True from version 15 of the state machine on."""
+    caller = api.Caller(server.ports[0]).with_session()
+    request = {"header": {"session_id": caller.session, "request_id": 1},
+               "then_operations": [{"get": {"path": "/"}}]}
+    caller.ask("TreeService/Transact", **request)
+    retry = caller.call("TreeService/Transact", **request)
+    return retry.reason == "OK" and "data" in retry.responses[0]["results"][0]["get"]
+
+
+def remove_future_voter(server, folder):
+    """The fixture in `folder` has a member that has never run, and so delays each upgrade."""
+    member = json.loads((folder / "expected.json").read_text())["future_voter"]
+    harness.wait_until(lambda: pando(server, "member", "rm", member, check=False).returncode == 0,
+                       "a removal")

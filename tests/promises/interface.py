@@ -9,14 +9,12 @@ import re
 import shlex
 import subprocess
 import sys
-import tarfile
 import tempfile
 
 import contents
 import harness
-from fixture_servers import running
+from fixture_servers import running, unpack
 
-FIXTURES = pathlib.Path(__file__).parent / "fixtures"
 # Commands on the data of a fixture, whose output is the same each time.
 READS = ["ls /app/old", "ls -l /app/old/values", "ls -R /app/old/jobs", "tree /app/old --depth 2",
          "get /app/old/values/größe-木", "get /app/old/values/null", "get /app/old/values/empty",
@@ -36,7 +34,8 @@ INPUTS = {"acl digest owl": "night",
           "txn -": "compare version /@/a = 1\nthen create /@/b x\nthen get /@/a\nelse rm /@/a\n"}
 # These work, although --help does not list them.
 UNLISTED_COMMANDS = ["certs", "member check-voters", "member role", "member plan-start"]
-UNLISTED_FLAGS = ["--backup", "--backup-tree", "--backup-complete", "--restore", "--restore-above"]
+UNLISTED_FLAGS = ["--backup", "--backup-tree", "--backup-complete", "--restore", "--restore-above",
+                  "--store-interval", "--wal-segment-bytes", "--snapshot-interval"]
 ROUTES = ["/", "/healthz", "/readyz", "/readyz?verbose", "/metrics", "/commands", "/no-such-route"]
 
 
@@ -125,9 +124,7 @@ def describe():
     found = {"options": {command: dict.fromkeys(names, True) for command, names in
                          all_options().items()}}
     with tempfile.TemporaryDirectory() as name:
-        folder = pathlib.Path(name)
-        with tarfile.open(FIXTURES / "format-1.tar.xz") as tar:
-            tar.extractall(folder)
+        folder = unpack("format-1.tar.xz", pathlib.Path(name))
         with running(folder / "single-clean", 1, zookeeper_words="*") as (server,):
             found |= {"output": output(server, folder), "routes": routes(server)}
         with running(folder / "ensemble-clean", 3) as servers:

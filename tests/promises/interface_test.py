@@ -1,4 +1,4 @@
-"""Today's programs have all that the released ones had (fixtures/interface-*.json)."""
+"""Today's programs have all that the last release's had (fixtures/interface-VERSION.json)."""
 
 import json
 import os
@@ -8,19 +8,16 @@ import subprocess
 import contents
 import interface
 import harness
+from fixture_servers import FIXTURES
 from harness.certs import Certs
 
-RELEASES = [json.loads(file.read_text()) for file in interface.FIXTURES.glob("interface-*.json")]
-# Differences that correct a fault, each with its reason.
-CORRECTED = {
-    # Clients must leave a server that is cut off before their sessions can end.
-    " / options / pandod / --watch-no-leader=5s is gone",
-    # ZooKeeper sends larger responses, and its clients accept them.
-    " / options / pandod / --zookeeper-reply-bytes=1048575 is gone",
-    # ZooKeeper grants at least 4 s, and clients that ask for less rely on that.
-    " / options / pandod / --zookeeper-min-session-timeout=1s is gone",
-    # A mistake is often noticed after more than an hour. The size still bounds the change log.
-    " / options / pandod / --changes-age=1h is gone",
+RELEASE = subprocess.check_output([harness.ROOT / "scripts/released", "version"], text=True).strip()
+# Differences that break no program, each with its reason.
+ALLOWED = {
+    # Only tests turn these flags. They still work, but --help does not show them or their defaults.
+    " / options / pandod / --snapshot-interval=1h is gone",
+    " / options / pandod / --store-interval=500ms is gone",
+    " / options / pandod / --wal-segment-bytes=64MiB is gone",
 }
 
 
@@ -54,16 +51,9 @@ class Interface(harness.TestCase):
             self.assertEqual(subprocess.check_output([program, "--version"], text=True).split(),
                              [os.path.basename(program), version])
 
-    def test_each_release_has_its_interface_recorded(self):
-        listed = subprocess.check_output([harness.ROOT / "scripts/released", "list"], text=True)
-        self.assertLessEqual({f"interface-{version}.json" for version in listed.split()},
-                             {file.name for file in interface.FIXTURES.iterdir()})
-
     def test_options_metrics_routes_and_output(self):
-        self.assertTrue(RELEASES)
-        today = interface.describe()
-        changes = {line for released in RELEASES for line in missing(released, today)}
-        self.assertEqual(sorted(changes - CORRECTED), [])
+        released = json.loads((FIXTURES / f"interface-{RELEASE}.json").read_text())
+        self.assertEqual(sorted(set(missing(released, interface.describe())) - ALLOWED), [])
 
 
 class Settings(harness.TestCase):

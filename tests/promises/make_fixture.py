@@ -17,7 +17,7 @@ import contents
 import harness
 from compat.convert_fixture import ARCHIVE
 from compat.random_writes import multi
-from fixture_servers import running
+from fixture_servers import pack, running
 from harness import api, http2, wall_clock
 from harness import zookeeper_client as zk
 from harness.protobuf import field, varint
@@ -240,10 +240,7 @@ def main(archive):
         top = pathlib.Path(folder)
         store(top, "single", 1)
         store(top, "ensemble", 3)
-        with tarfile.open(archive, "x:xz") as tar:
-            for file in sorted(top.rglob("*")):
-                if not file.name.startswith("pandod-"):
-                    tar.add(file, file.relative_to(top), recursive=False)
+        pack(top, archive)
 
 
 if __name__ == "__main__":

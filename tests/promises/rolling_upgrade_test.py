@@ -1,5 +1,5 @@
-"""Upgrades an ensemble from the programs of RELEASE, in RELEASE_BIN, to today's, one server at a
-time and under load, and rolls an upgrade back that is held. `make upgrade-test` runs it.
+"""Upgrades an ensemble from the programs of the last release, in RELEASE_BIN, to today's, one server
+at a time and under load, and rolls an upgrade back that is held. `make upgrade-test` runs it.
 """
 
 import contextlib
@@ -10,10 +10,10 @@ import pathlib
 import subprocess
 import threading
 import time
-import unittest
 
 import contents
 import harness
+from fixture_servers import prepared, start, unpack
 from harness import api
 from harness import zookeeper_client as zk
 from harness.sorting_mutex import GO, SortingMutex
@@ -21,9 +21,6 @@ from harness.sorting_mutex import GO, SortingMutex
 OLD = pathlib.Path(os.environ["RELEASE_BIN"])
 OLD_PANDOD, NEW_PANDOD = str(OLD / "pandod"), harness.PANDOD
 WRITES_MAX = 100_000
-# Earlier releases cannot read today's change log, and begin a new one.
-KEEPS_HISTORY = os.environ["RELEASE"] not in ("0.1.0", "0.2.0")
-# The releases ignore this variable, so it can stay during a rollback.
 HOLDING = harness.clean_environment() | {"PANDO_HOLD_UPGRADES": "on"}
 
 
@@ -69,75 +66,16 @@ def through_old_cli(server, path):
                    capture_output=True, env=server.environment())
 
 
-def takes_a_long_multi(server):
-    """True from version 3 of the state machine on."""
-    return server.pando("txn", "-", input="check /\n" * 5_000, check=False).returncode == 0
-
-
-def takes_a_future_voter(server):
-    """True from version 5 on. The new member never runs."""
-    address = f"127.0.0.1:{harness.hold_port()}"
-    return contents.pando(server, "member", "add", 9, address, "--voter",
-                          check=False).returncode == 0
-
-
-def lets_a_session_remove_its_node(server):
-    """True from version 8 on. The session has no permission for that."""
-    owner = api.Caller(server.ports[0], user=contents.SUPERUSER).with_session()
-    parent = f"/closed-{owner.session}"
-    only_reading = [{"permissions": 1, "identity": {"scheme": "world", "id": "anyone"}}]
-    owner.ask("TreeService/Create", path=f"{parent}/own", kind="NODE_KIND_EPHEMERAL",
-              create_parents=True, acl=only_reading)
-    return owner.but(user="").call("TreeService/Delete", path=f"{parent}/own").reason == "OK"
-
-
-def accepts_shared_data(server):
-    """True from version 11 on."""
-    opened = api.Caller(server.ports[0]).ask("SessionService/Open", timeout_ms=1_000)
-    return opened.get("accepts_shared_data", False)
-
-
-def refuses_an_unknown_recipe(server):
-    """True from version 13 on."""
-    caller = api.Caller(server.ports[0]).with_session()
-    path = f"/recipe-{caller.session}"
-    caller.ask("LockService/Lock", name=path)
-    with contextlib.closing(zk.Client(server)) as client:
-        client.connect()
-        try:
-            SortingMutex(client, path, "x-{}-")
-        except zk.Failed:
-            return True
-    return False
-
-
-def keeps_what_a_transaction_read(server):
-    """True from version 15 on."""
-    caller = api.Caller(server.ports[0]).with_session()
-    request = {"header": {"session_id": caller.session, "request_id": 1},
-               "then_operations": [{"get": {"path": "/"}}]}
-    caller.ask("TreeService/Transact", **request)
-    retry = caller.call("TreeService/Transact", **request)
-    return retry.reason == "OK" and "data" in retry.responses[0]["results"][0]["get"]
-
-
-# A check for a feature that the ensemble must not offer as long as one member runs the earlier
-# release. It is None for a release that has the present version of the state machine.
-takes_a_newer_request = {"0.1.0": takes_a_long_multi,
-                         "0.2.0": takes_a_future_voter,
-                         "0.3.0": lets_a_session_remove_its_node,
-                         "0.4.0": accepts_shared_data,
-                         "0.5.0": refuses_an_unknown_recipe,
-                         "0.6.0": keeps_what_a_transaction_read}[os.environ["RELEASE"]]
+# A feature that the ensemble must not offer as long as one member runs the last release.
+takes_a_newer_request = contents.keeps_what_a_transaction_read
 
 
 def assert_old_version(server):
-    assert not (takes_a_newer_request and takes_a_newer_request(server))
+    assert not takes_a_newer_request(server)
 
 
 def wait_for_new_version(server):
-    if takes_a_newer_request:
-        harness.wait_until(lambda: takes_a_newer_request(server), "the new version")
+    harness.wait_until(lambda: takes_a_newer_request(server), "the new version")
 
 
 def terminate(server):
@@ -207,8 +145,7 @@ class RollingUpgrade(harness.TestCase):
         for server, stop in zip(self.ensemble.servers.values(),
                                 (terminate, harness.Server.kill, terminate), strict=True):
             stop(server)
-            # The check of an earlier release reports the change log that its server discards.
-            if pandod == OLD_PANDOD and KEEPS_HISTORY:
+            if pandod == OLD_PANDOD:
                 run_old("pandod", "--check", server.data_dir)
             server.pandod = pandod
             server.start(env=HOLDING if server.id == 1 else harness.clean_environment())
@@ -281,9 +218,8 @@ class RollingUpgrade(harness.TestCase):
         history = contents.history(servers[3], "/app", last="/app/0/members/a")
 
         self.roll(OLD_PANDOD)
-        if KEEPS_HISTORY:
-            for server in servers.values():
-                self.assertEqual(contents.history(server, "/app", len(history)), history)
+        for server in servers.values():
+            self.assertEqual(contents.history(server, "/app", len(history)), history)
 
         self.roll(NEW_PANDOD)
         assert_old_version(servers[3])
@@ -295,7 +231,6 @@ class RollingUpgrade(harness.TestCase):
         self.assert_nothing_is_lost()
 
 
-@unittest.skipIf(os.environ["RELEASE"] < "0.5.0", "its locks cannot be mixed with recipes")
 class MixedLocks(harness.TestCase):
     """Recipes wait for Pando's locks on old servers, during a held upgrade, and after it."""
 
@@ -355,22 +290,8 @@ class MixedLocks(harness.TestCase):
             lambda: self.ensemble.pando("finalize-upgrade", check=False).returncode == 0,
             "a final upgrade")
         waiters[0].client = client
-        harness.wait_until(lambda: waiters[0].names() == [b"ours", b""], "the holder's name")
+        self.assertEqual(waiters[0].names(), [b"ours", b""])
         self.hand_over(waiters.pop(), client)
-
-    def test_an_old_server_deletes_no_stand_in_of_a_new_one(self):
-        self.upgrade(1)
-        on_old = self.connect(2)
-        self.session = ()
-        on_new = self.connect(1)
-        for path in (f"/order-{number}" for number in range(5)):
-            self.wait_behind_a_lock(on_old, path).release()
-            self.ours.ask("LockService/Unlock", name=path)
-            self.ours.ask("TreeService/Delete", path=path, recursive=True)
-            waiter = self.wait_behind_a_lock(on_new, path)
-            # The old server checks its stand-ins five times a second.
-            time.sleep(0.5)
-            self.hand_over(waiter, on_new)
 
 
 class OneServer(harness.TestCase):
@@ -384,22 +305,6 @@ class OneServer(harness.TestCase):
             server.kill()
 
 
-class OldServer(harness.TestCase):
-    def test_its_history_is_taken_to_have_256_mib(self):
-        server = self.server()
-        server.pandod = OLD_PANDOD
-        server.start().pando("create", "/heavy")
-        with contextlib.closing(zk.Client(server)) as client:
-            client.connect()
-            for index in range(135):
-                client.create(f"/heavy/{index}", bytes(1_000_000))
-        refused = server.pando("rm", "-r", "--no-undo=false", "/heavy", check=False)
-        self.assertIn("more than half of the server's history of 256.0 MiB", refused.stderr)
-        server.pando("rm", "/heavy/0")
-        server.pando("rm", "-r", "--no-undo=false", "/heavy", "--timeout=60s")
-
-
-@unittest.skipIf(os.environ["RELEASE"] == "0.1.0", "it has neither namespaces nor moves")
 class UnfinishedUpgrade(harness.TestCase):
     """One member runs the release, so the new servers apply its version of the state machine."""
 
@@ -422,8 +327,7 @@ class UnfinishedUpgrade(harness.TestCase):
 
     def test_nodes_can_be_moved_and_replaced(self):
         self.pando("create -p /old/key first")
-        said = self.pando("mv /old /new").stderr
-        self.assertEqual("changes its ACL meanwhile" in said, os.environ["RELEASE"] == "0.2.0")
+        self.pando("mv /old /new")
         dump = self.pando("dump /new").stdout
         self.pando("set /new/key second")
         self.pando("create /new/extra")
@@ -438,6 +342,38 @@ class UnfinishedUpgrade(harness.TestCase):
         self.pando("namespace rm --keep-nodes /shop")
         undo = self.pando(f"undo /shop --yes --to {stat['modify_revision']}", check=False)
         self.assertIn("nothing was written, because a namespace protects", undo.stderr)
+
+
+class BelowTheOldestVersion(harness.TestCase):
+    """Servers of 0.6.0 hold the upgrade of the data of 0.5.0."""
+
+    def test_a_new_server_stops_and_names_the_step(self):
+        folder = unpack("format-12-release-0.5.0.tar.xz", self.folder) / "ensemble-clean"
+        with prepared(folder, 3, hold_upgrades="on") as servers:
+            first, second, _ = servers
+            for server in servers:
+                server.pandod = OLD_PANDOD
+            start(servers)
+            contents.remove_future_voter(second, folder)
+            nodes = contents.nodes(first)
+            terminate(first)
+
+            first.pandod = NEW_PANDOD
+            status, said = first.run_to_end()
+            self.assertNotEqual(status, 0)
+            self.assertIn("pando finalize-upgrade", said)
+            self.assertEqual(contents.machine_version(second), 12)
+
+            run_old("pandod", "--check", first.data_dir)
+            first.pandod = OLD_PANDOD
+            self.assertEqual(contents.nodes(first.start()), nodes)
+            self.assertEqual(contents.machine_version(first), 12)
+            harness.wait_until(
+                lambda: contents.pando(first, "finalize-upgrade", check=False).returncode == 0,
+                "a final upgrade")
+            terminate(first)
+            first.pandod = NEW_PANDOD
+            self.assertEqual(contents.nodes(first.start()), nodes)
 
 
 if __name__ == "__main__":

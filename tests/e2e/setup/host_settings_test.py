@@ -193,19 +193,6 @@ class Settings(HostsCase):
             self.assertIn("backup.env differs", self.run_install(host))
             self.assertIn("elsewhere", (host.root / "etc/pando/backup.env").read_text())
 
-    def test_a_folder_of_an_earlier_release_takes_the_settings_over_once(self):
-        self.found(1)
-        (host,) = self.hosts
-        edit(self.dir / "ensemble.conf", "version")
-        self.edit_on_host(host)
-        self.assertRegex(self.run_install(host), "max-value-bytes differs")
-        self.assertIn("takes over max-value-bytes", self.pando("add-app", "shop"))
-        self.assertNotIn("differs", self.run_install(host))
-        edit(self.source(host), "max-value-bytes", "4MiB")
-        self.assertNotIn("takes over", self.pando("renew"))
-        self.run_install(host, "--replace")
-        self.assertTrue(self.takes_large_value(host))
-
     def test_a_moved_server_takes_the_settings_once_it_is_adopted(self):
         host = self.add_host(1)
         wanted = host.root / "etc/systemd/system/multi-user.target.wants"
@@ -330,6 +317,18 @@ class Settings(HostsCase):
         self.pando("renew")
         self.assertRegex(self.run_install(host), "rclone.conf .* never had these keys")
         self.assertEqual(installed.read_text(), keys["third"])
+
+    def test_a_first_installation_without_working_backups_does_the_rest_and_fails(self):
+        if not shutil.which("rclone"):
+            self.skipTest("it needs rclone")
+        host = self.add_host(1)
+        (self.folder / "remotes").write_text("[far]\ntype = local\n")
+        self.pando("init", host.name, f"--base-port={self.port}", "--rclone-config=remotes",
+                   f"--backup-to=far:{self.folder}/bucket")
+        self.source(host, "rclone.conf").write_text("[far]\ntype = locl\n")
+        said = self.run_install(host, status=REFUSED)
+        self.assertRegex(said, "(?s)server 1 has started.*it has no working backups")
+        self.assertTrue((host.root / "etc/pando/pandod.conf").exists())
 
     def test_a_host_that_never_had_the_replaced_key_does_not_get_it_from_an_old_copy(self):
         self.found(1)
