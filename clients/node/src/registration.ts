@@ -255,7 +255,7 @@ export class Registration {
       });
     const forget = onAbort(signal, () => watch.close());
     try {
-      for (let stat = watch.initial[0]?.stat; ;) {
+      for (let stat = await this.#unlessHidden(core, watch.initial[0]?.stat); ;) {
         await this.#mend(core, stat);
         if (this.#standing.isOpen) {
           opened();
@@ -266,6 +266,20 @@ export class Registration {
       forget();
       watch.close();
     }
+  }
+
+  /**
+   * A watch shows the session's own node even if its ACL names an earlier password. This returns
+   * undefined for such a node, so that the attempt to create the node replaces it.
+   */
+  async #unlessHidden(core: Core, stat: Stat | undefined): Promise<Stat | undefined> {
+    if (stat === undefined || stat.createRevision !== this.#node?.createRevision) {
+      return stat;
+    }
+    return statOf(core, this.path, this.#life.signal).then(
+      () => stat,
+      (thrown) => (thrown instanceof PermissionDeniedError ? undefined : Promise.reject(thrown)),
+    );
   }
 
   /** As #nextState, but throws if a check finds the node gone while the watch is stale. */

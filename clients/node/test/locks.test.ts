@@ -7,7 +7,6 @@ import {
   CompareFailedError,
   InvalidError,
   NoNodeError,
-  PermissionDeniedError,
   type Session,
   SessionLostError,
   TimedOutError,
@@ -153,17 +152,6 @@ test("nothing is held after the event loop was blocked beyond the lease", async 
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, session.timeoutMs + 1);
   assert.deepEqual([lock.held, registration.registered], [false, false]);
   await eventually("the loss", () => lock.lost.reason instanceof SessionLostError);
-});
-
-test("a place that may not be read is an error, and is given up", async () => {
-  const session = await world.connect(undefined, PATIENT);
-  const held = await session.lock(world.root);
-  const waiting = failure(PermissionDeniedError, session.lock(world.root));
-  await places(session, 2);
-  await session.setAcl(`${(await describe(session)).waiting[0]?.ownershipPath}`, "world:anyone:w");
-  await held.release();
-  await waiting;
-  await places(session, 0);
 });
 
 test("election", async () => {

@@ -316,15 +316,3 @@ def test_an_observer_outlives_its_session(ensemble: Ensemble, connect: Connect, 
     assert list(leaders) == []
     with pytest.raises(pando.SessionClosedError):
         successor.get(root)
-
-
-def test_a_place_that_may_not_be_read_is_an_error(connect: Connect, root: str) -> None:
-    holder, waiter = connect(), connect()
-    held = holder.lock(root)
-    with ThreadPoolExecutor(1) as pool:
-        waiting = pool.submit(waiter.lock, root)
-        place = eventually(lambda: describe(holder, root).waiting)[0].ownership_path
-        holder.set_acl(place, "world:anyone:w")
-        held.release()
-        assert isinstance(waiting.exception(PATIENCE), pando.PermissionDeniedError)
-    eventually(lambda: not holder.children(root))

@@ -13,6 +13,7 @@ from pando._node_watch import NodeWatch
 from pando._survivor import Survivor
 from pando.errors import (
     NodeExistsError,
+    NoNodeError,
     PandoError,
     PermissionDeniedError,
     SessionClosedError,
@@ -89,6 +90,8 @@ class Registrar(Survivor):
         try:
             with contextlib.suppress(PermissionDeniedError):  # It is in node.error, too.
                 await node.open(None, may_poll=self._ready.is_set())
+            if node.error is None and await self._is_own_and_hidden(client, node.stat):
+                node.stat = None  # The attempt to create the node replaces it.
             while node.error is None:
                 changed.clear()
                 await self._register(client, node)
@@ -99,6 +102,17 @@ class Registrar(Survivor):
         finally:
             self._node = None
             node.close()
+
+    async def _is_own_and_hidden(self, client: Client, stat: common.Stat | None) -> bool:
+        """A watch shows the session's own node even if its ACL names an earlier password."""
+        if stat is None or stat.create_revision != self._created:
+            return False
+        request = tree.GetRequest(path=self.path, without_data=True)
+        try:
+            await wait_async(client.submit(request, math.inf))
+        except (NoNodeError, PermissionDeniedError) as error:
+            return isinstance(error, PermissionDeniedError)
+        return False
 
     async def _shut_out(self) -> None:
         """Deletes the node, so that discovery does not list a member that has lost its access."""
@@ -122,7 +136,7 @@ class Registrar(Survivor):
             elif self._may_wait:
                 return
         if created := await self._create_node(client, left_by):
-            # A watch does not show the new node if its ACL hides it, nor does one that is refused.
+            # A watch that is refused, or has no route, does not show the new node.
             if node.revision <= created.create_revision:
                 node.stat = created
             self._mark_working()
