@@ -31,7 +31,7 @@ Examination Healthy(int voters = 3) {
     member.votes = member.heard = true;
     ServerDiagnostics& says = all.servers.emplace_back().says;
     says.id = id;
-    says.disk_free_bytes = int64_t{1} << 30;
+    says.disk_free_bytes = says.disk_warning_bytes = int64_t{1} << 30;
     says.tree_bytes_max = 1'000;
     says.memory_bytes = 2'000;
     says.open_files_max = 100;
@@ -221,6 +221,8 @@ TEST(DoctorChecks, ARejoinIsReportedForADay) {
   v1::MemberStatus* row = examination.survey.answers.emplace_back().status.add_members();
   examination.survey.cluster = examination.cluster;
   examination.survey.answers[0].status.mutable_header()->set_cluster_id(examination.cluster);
+  examination.survey.answers[0].status.mutable_server()->set_configured_cluster_id(
+      examination.cluster);
   row->set_id(2);
   row->set_rejoined_ago_ms(86'399'999);
   EXPECT_EQ(Codes(examination), "member-rejoined@2");
