@@ -25,7 +25,7 @@ from compat.released_zookeeper import SESSION_TIMEOUT_MS, ReleasedZooKeeper, sup
 from harness import servers
 from harness import zookeeper_client as zk
 
-VERSIONS = ["3.4.14", "3.5.10", "3.6.4", "3.7.2", "3.8.4", "3.9.5"]
+VERSIONS = ["3.4.14", "3.5.10", "3.6.4", "3.7.2", "3.8.4", "3.9.7", "3.10.0"]
 DIFFERENCES_SHOWN = 10
 PANDO_FLAGS = ["--super-digest", servers.SUPER_DIGEST]
 

@@ -16,7 +16,7 @@ from compat import tree_dump
 from compat.random_writes import create, multi
 from compat.released_zookeeper import ReleasedZooKeeper, superuser
 
-VERSION = "3.9.5"
+VERSION = "3.10.0"
 CHILDREN = 1000
 DATA = bytes(range(100))
 

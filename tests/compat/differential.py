@@ -18,7 +18,7 @@ from harness import servers
 # Pando's limits, so that they cause no differences.
 TIMEOUTS_MS = (4_000, 600_000)
 
-RECORDING = servers.COMPAT / "testdata" / "zookeeper-3.9.5.json.gz"
+RECORDING = servers.COMPAT / "testdata" / "zookeeper-3.10.0.json.gz"
 
 
 def fuzzer():

@@ -17,7 +17,9 @@ import harness
 from harness import servers
 from harness import zookeeper_client as zk
 
-RECORDING = servers.COMPAT / "testdata" / "operators-3.9.5.json.gz"
+# The clients send no pings, and their sessions must last until all answers are in.
+SESSION_TIMEOUT_MS = 600_000
+RECORDING = servers.COMPAT / "testdata" / "operators-3.10.0.json.gz"
 EXPLAINED = servers.COMPAT / "operators.json"
 
 ENSEMBLE = {"count": 4, "observers": 1}
@@ -94,7 +96,7 @@ def say(ensemble):
     for number, address in enumerate(ensemble.addresses):
         client = zk.Client(None, port=int(address.rsplit(":", 1)[1]))
         clients.append(client)
-        client.connect(timeout_ms=30_000)
+        client.connect(timeout_ms=SESSION_TIMEOUT_MS)
         client.create(f"/operators-{number}", b"x", flags=zk.EPHEMERAL)
         client.get(f"/operators-{number}", watch=True)
     roles = {}
@@ -109,7 +111,8 @@ def say(ensemble):
             text = servers.four_letters(roles[role], word)
             said[role][word] = shape_of_word(word, text)
         for name in names:
-            if name not in ("restore", "snapshot", "set_trace_mask"):  # these change something
+            # These change something.
+            if name not in ("restore", "snapshot", "set_trace_mask", "shed_connections"):
                 said[role][f"/commands/{name}"] = shape_of_json(json.loads(command(port, name)))
     for client in clients:
         client.close()
@@ -150,7 +153,8 @@ def main():
             zookeeper = json.loads(gzip.decompress(RECORDING.read_bytes()))
         else:
             zookeeper = started(
-                servers.ZooKeeper(pathlib.Path(folder, "zookeeper"), **ENSEMBLE, admin=True))
+                servers.ZooKeeper(pathlib.Path(folder, "zookeeper"), **ENSEMBLE, admin=True,
+                                  timeouts_ms=(4_000, SESSION_TIMEOUT_MS)))
         if "--record" in sys.argv:
             RECORDING.write_bytes(gzip.compress(json.dumps(zookeeper).encode(), mtime=0))
             return

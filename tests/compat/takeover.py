@@ -18,7 +18,7 @@ from compat.writer import TIMEOUT_MS, Writer
 import harness
 from harness import replacement, servers
 
-RELEASES = ["3.9.5", "3.6.4", "3.8.4", "3.4.14"]
+RELEASES = ["3.10.0", "3.6.4", "3.8.4", "3.4.14"]
 
 
 class Run:

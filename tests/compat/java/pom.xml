@@ -18,7 +18,7 @@
     <dependency>
       <groupId>org.apache.zookeeper</groupId>
       <artifactId>zookeeper</artifactId>
-      <version>3.9.5</version>
+      <version>3.10.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>

@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <zookeeper.version>3.9.5</zookeeper.version>
+    <zookeeper.version>3.10.0</zookeeper.version>
   </properties>
   <dependencies>
     <dependency>
@@ -38,14 +38,14 @@
     </dependency>
     <!-- Likewise its AdminServer. -->
     <dependency>
-      <groupId>org.eclipse.jetty</groupId>
-      <artifactId>jetty-servlet</artifactId>
-      <version>9.4.58.v20250814</version>
+      <groupId>org.eclipse.jetty.ee10</groupId>
+      <artifactId>jetty-ee10-servlet</artifactId>
+      <version>12.1.12</version>
     </dependency>
     <dependency>
       <groupId>com.fasterxml.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
-      <version>2.15.2</version>
+      <version>2.22.3</version>
     </dependency>
   </dependencies>
 </project>
