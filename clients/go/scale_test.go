@@ -81,8 +81,8 @@ func TestManyCalls(t *testing.T) {
 }
 
 func TestBalancingProxy(t *testing.T) {
+	w := newWorld(t)
 	for _, command := range []string{"balancer", "balancer apart"} {
-		w := newWorld(t)
 		session := w.connect(pando.Options{Endpoints: []string{w.ask("%s", command).Endpoint}})
 		events := session.Events()
 		watch := must(session.Watch(t.Context(), &pandov1.WatchRequest{
