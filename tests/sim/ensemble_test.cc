@@ -14,6 +14,7 @@ namespace {
 
 // Seed 341: the answer was lost for lack of a channel, and the question was not repeated.
 TEST_F(EnsembleTest, FormsAfterLostReply) {
+  OmitClusterId();
   Make(2);
   network_.Block(ServerId(2), ServerId(1));
   Start(1);
@@ -30,7 +31,7 @@ TEST_F(EnsembleTest, FormsAfterLostReply) {
 // committed with the first entry of the new term.
 TEST_F(EnsembleTest, NewLeaderRenewsNoSessionBeforeFirstCommit) {
   Make(3);
-  for (uint64_t id = 1; id <= 3; ++id) Start(id);
+  StartAll();
   const uint64_t old = Leader();
   ASSERT_NE(old, 0u);
   const model::SessionId session = OpenSession(old);
@@ -111,7 +112,7 @@ TEST_F(EnsembleTest, AnswersClientBeforeNotifyingFollowers) {
 // If the core always had something due, its thread would never sleep.
 TEST_F(EnsembleTest, RarelyWakesWhenIdle) {
   Make(3);
-  for (uint64_t id = 1; id <= 3; ++id) Start(id);
+  StartAll();
   ASSERT_NE(Leader(), 0u);
   schedule_.RunFor(seconds(5));
   std::map<uint64_t, uint64_t> before;

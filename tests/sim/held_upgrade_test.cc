@@ -157,10 +157,18 @@ TEST_F(HeldUpgradeTest, ANewEnsembleBeginsWithTheNewestVersion) {
 TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeover) {
   options_.machine_version_max = model::kMoveVersion;
   StartThree();
-  for (const auto& [id, server] : servers_) server->Kill();
+  // Release 0.6.0 leaves the ensemble at the takeover's version while a member is missing.
+  for (const auto& [id, server] : servers_) {
+    server->Kill();
+    server->SetVersionFloor(model::kMoveVersion);
+  }
   for (const uint64_t id : {1U, 2U}) Restart(id, kOld, Flag::kNone);
   schedule_.RunFor(seconds(30));
   ASSERT_EQ(ReplicaOf(Leader()).raft().membership().members.at(0).version_max, kOld);
+  for (const uint64_t id : {1U, 2U}) {
+    servers_.at(id)->Kill();
+    servers_.at(id)->SetVersionFloor(kOld);
+  }
   for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
   schedule_.RunFor(seconds(30));
   ASSERT_TRUE(Administer(1, io::RemoveMember{ServerId(3)})->ok());

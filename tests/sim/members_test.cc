@@ -54,6 +54,7 @@ TEST_F(MembersTest, LeaderIsNotRemovedWhileAnotherVoterIsDown) {
 // etcd 21178: a server that has lost its data must not return under the same id, with an empty log
 // and the right to vote again.
 TEST_F(MembersTest, WipedMemberStops) {
+  options_.self_repair = false;
   StartThree();
   servers_.at(follower_)->Kill();
   servers_.at(follower_)->Wipe();
@@ -68,6 +69,7 @@ TEST_F(MembersTest, WipedMemberStops) {
 // A server that joins again without its data connects while there is no leader, and no follower may
 // refuse it.
 TEST_F(MembersTest, NewLeaderRefusesConnectedWipedMember) {
+  options_.self_repair = false;
   StartThree();
   MakeJoiner(4);
   Start(4);
@@ -85,6 +87,8 @@ TEST_F(MembersTest, NewLeaderRefusesConnectedWipedMember) {
 
 // A server of another cluster answers at a member's address (NuRaft 504, 640).
 TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
+  options_.self_repair = false;
+  OmitClusterId();
   StartThree();
   servers_.at(follower_)->Kill();
   options_.initial = {ServerId(follower_)};

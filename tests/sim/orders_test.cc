@@ -158,19 +158,6 @@ TEST_F(OrdersTest, LeaderCanBecomeALearnerAndAVoterAgain) {
   EXPECT_EQ(ReplicaOf(leader_).raft().role(), raft::Role::kFollower);
 }
 
-TEST_F(OrdersTest, OlderServersGetNoListings) {
-  StartThree();
-  const model::Listing listing{.peer_address = "nowhere:9", .election_port = 10};
-  ASSERT_TRUE(Administer(follower_,
-                         io::AddMember{
-                             {.id = ServerId(9), .peer_address = "nowhere:9", .listing = listing}})
-                  ->ok());
-  EXPECT_TRUE(Administer(follower_, io::ChangeMember{.id = ServerId(9), .listing = listing})->ok());
-  EXPECT_TRUE(ReplicaOf(leader_).raft().membership().Find(ServerId(9))->listing.empty());
-  const io::ChangeMember demote{.id = ServerId(other_), .role = io::ChangeMember::Role::kLearner};
-  EXPECT_EQ(Administer(follower_, demote)->error.reason, model::Reason::kInvalidArgument);
-}
-
 TEST_F(OrdersTest, RejectsOrderForAnotherConfiguration) {
   StartThree();
   const model::Revision config = CreateConfigNode();

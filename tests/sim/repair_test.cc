@@ -106,6 +106,7 @@ TEST_F(RepairTest, WithoutAnIntactMajorityItWaitsAndSaysWhy) {
 }
 
 TEST_F(RepairTest, AFounderThatBeganAloneRejoinsTheGrownEnsembleOnceItHasTheId) {
+  OmitClusterId();
   Make(1);
   Start(1);
   options_.joins_as_voter = true;

@@ -388,8 +388,8 @@ TEST_F(RequestsTest, BackupContainsAllRecords) {
   schedule_.RunFor(seconds(10));
   EXPECT_EQ(sink->status, absl::OkStatus());
   // "/", its directory and "/a"; the session; this server's last applied number; and the ensemble's
-  // id, members, stamp and version.
-  EXPECT_EQ(sink->records, 3u + 1 + 1 + 4);
+  // id, members, stamp, version and lease grace.
+  EXPECT_EQ(sink->records, 3u + 1 + 1 + 5);
 }
 
 // --- Sessions ---------------------------------------------------------------------------------

@@ -165,7 +165,11 @@ class SimServer {
 
   // Sets the highest machine version that the binary of the next start supports.
   void SetVersionFloor(uint32_t version) { options_.version_floor = version; }
-  void SetMachineVersion(uint32_t version_max) { options_.machine_version_max = version_max; }
+  // Installs another binary, after which the server may be started even if it has stopped itself.
+  void SetMachineVersion(uint32_t version_max) {
+    options_.machine_version_max = version_max;
+    stop_reason_.clear();
+  }
   // Sets whether the next start has --hold-upgrades.
   void SetHoldsUpgrades(bool holds) { options_.holds_upgrades = holds; }
   // Sets the heartbeat interval and the election timeout of the next start.

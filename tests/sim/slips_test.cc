@@ -34,6 +34,7 @@ class SlipTest : public EnsembleTest {
 };
 
 TEST_F(SlipTest, AFormingServerNamesThoseThatAreMissing) {
+  OmitClusterId();
   Make(3);
   Start(1);
   Start(2);
@@ -43,6 +44,7 @@ TEST_F(SlipTest, AFormingServerNamesThoseThatAreMissing) {
 }
 
 TEST_F(SlipTest, AMistypedListStopsNobodyAndCanBeCorrected) {
+  OmitClusterId();
   Make(3);
   SimServerOptions wrong = options_;
   wrong.mistyped[ServerId(1)] = "sin:1";
@@ -64,6 +66,7 @@ TEST_F(SlipTest, AMistypedListStopsNobodyAndCanBeCorrected) {
 }
 
 TEST_F(SlipTest, AnEnsembleThatFormedWithoutAServerDoesNotStopIt) {
+  OmitClusterId();
   Make(3);
   SimServerOptions wrong = options_;
   wrong.initial = {ServerId(2), ServerId(3)};
@@ -79,6 +82,7 @@ TEST_F(SlipTest, AnEnsembleThatFormedWithoutAServerDoesNotStopIt) {
 }
 
 TEST_F(SlipTest, TheDirectoryOfALoneFounderRefusesALargerList) {
+  OmitClusterId();
   Make(1);
   Start(1);
   WriteAndSettle(1, 1);
@@ -96,6 +100,7 @@ TEST_F(SlipTest, TheDirectoryOfALoneFounderRefusesALargerList) {
 }
 
 TEST_F(SlipTest, AnOldCopyIsStoppedEvenAfterAllOthersHaveRestarted) {
+  options_.self_repair = false;
   StartThree();
   const SimServer::Image old = ServerOf(follower_).TakeImage();
   WriteAndSettle(leader_, 5);

@@ -41,12 +41,13 @@ class Watcher::Outbox : public WatchReceiver {
     });
   }
   void End(model::Error error) override {
-    if (!current()) return;
-    watcher_->ended_ = true;
-    // Skip only what was compacted; the next stream must continue right after that.
-    if (error.reason == model::Reason::kCompacted) {
-      watcher_->check_.SkipTo(std::max(watcher_->seen(), error.oldest - 1));
-    }
+    Later([error = std::move(error)](Watcher* watcher) {
+      watcher->ended_ = true;
+      // Skip only what was compacted; the next stream must continue right after that.
+      if (error.reason == model::Reason::kCompacted) {
+        watcher->check_.SkipTo(std::max(watcher->seen(), error.oldest - 1));
+      }
+    });
   }
 
   // Returns whether it has refused a write since the last call.

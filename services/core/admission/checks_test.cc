@@ -269,9 +269,10 @@ TEST_F(TreeLimitTest, RetryOfAppliedRequestIsAdmitted) {
 }
 
 TEST_F(TreeLimitTest, SessionsHaveLimitedRoomBeyondLimit) {
-  while (machine_.counts().session_bytes < 16 * model::kMiB) Apply(open_);
-  EXPECT_EQ(WithRoom(-1, {.body = open_}), Reason::kOk);
-  Apply(open_);
+  while (machine_.counts().session_bytes <= 16 * model::kMiB) {
+    ASSERT_EQ(WithRoom(-1, {.body = open_}), Reason::kOk);
+    Apply(open_);
+  }
   EXPECT_EQ(WithRoom(-1, {.body = open_}), Reason::kOverloaded);
   EXPECT_EQ(WithRoom(1'000, {.body = open_}), Reason::kOk);
   EXPECT_EQ(WithRoom(-1, {.body = model::CloseSession{model::SessionId(revision_)}}), Reason::kOk);

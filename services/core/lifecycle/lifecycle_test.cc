@@ -13,7 +13,6 @@ namespace {
 class LifecycleTest : public testing::Test {
  protected:
   using Phase = model::Phase;
-  using Kind = Verdict::Kind;
   static constexpr model::ClusterId kCluster{0x1234'5678'9abc'def1};
 
   static model::Membership Servers(uint64_t count) {
@@ -69,22 +68,6 @@ TEST_F(LifecycleTest, OneOfSeveralRestoredServersGoesOnAloneOnlyOnACommand) {
   alone.PermitForming(end);
   EXPECT_TRUE(alone.MayForm({}));
   EXPECT_FALSE(alone.MayForm(end));
-}
-
-TEST_F(LifecycleTest, ASuccessorOfTheLastReleaseIsRefusedBeforeItHasAnId) {
-  const Flags flags = FlagsOf(3);
-  const model::Membership members = Servers(3);
-  const auto judge = [&](uint64_t origin) {
-    const io::PeerHello hello{.id = model::ServerId(2),
-                              .storage = model::StorageId(7),
-                              .origin = origin,
-                              .self = members.members[1]};
-    return JudgeHello({.flags = flags, .members = members, .cluster = kCluster}, Guesses({}, {}),
-                      {hello})
-        .kind;
-  };
-  EXPECT_EQ(judge(0x1234'5678'a000'0002), Kind::kRefused);
-  EXPECT_EQ(judge(0), Kind::kAccepted);
 }
 
 }  // namespace

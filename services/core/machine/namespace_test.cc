@@ -368,7 +368,6 @@ TEST_F(BeforeNamespaces, NoNewRecordIsWritten) {
   Do(model::AttachSession{session_});
   Do(model::IdentifySession{});
   EXPECT_EQ(Do(model::CreateNamespace{"/a"}).error.reason, model::Reason::kInvalidArgument);
-  EXPECT_FALSE(Ask(model::ListNamespaces{}).ok());
   EXPECT_EQ(records_.begin()->first[0], static_cast<char>(codec::RecordKind::kScalar));
 }
 

@@ -42,7 +42,9 @@ class EnsembleTest : public testing::Test {
   void StartAll() {
     StartAllWithoutBootstrap();
     if (!options_.needs_bootstrap || std::exchange(is_founded_, true)) return;
-    ASSERT_TRUE(Call(servers_.begin()->first, {.body = io::Bootstrap{}}).value().ok());
+    // With a long election timeout, the first attempt ends before there is a leader.
+    const auto bootstrap = [this] { return Call(1, {.body = io::Bootstrap{}}).value().ok(); };
+    ASSERT_TRUE(bootstrap() || bootstrap());
   }
   void StartAllWithoutBootstrap() {
     for (const auto& [id, server] : servers_) Start(id);
