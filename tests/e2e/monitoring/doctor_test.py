@@ -119,6 +119,7 @@ class Founding(DoctorCase):
         ensemble = self.ensemble()
         for server, machine, zone in zip(ensemble.servers.values(), "aab", "xyy", strict=True):
             server.spawn(f"--machine={machine}", f"--zone={zone}")
+        ensemble.servers[1].wait_ready()
         report = self.expect({"majority-on-one-machine": [1, 2], "majority-in-one-zone": [2, 3]},
                              ensemble, "placement,settings")
         self.assertEqual(report["placement"], [{"id": 1, "machine": "a", "zone": "x"},
