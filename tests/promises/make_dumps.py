@@ -1,7 +1,8 @@
 """make_dumps.py ARCHIVE: dumps subtrees with the `pando` in PANDO_BIN, for stored_data_test.py.
 
 Beside the dumps is expected.json, with what the server had. The dumps of the releases before 0.6.0
-were read from a server of 0.6.0.
+were read from a server of 0.6.0. Those before 0.5.0 lack /owned, because their own servers had no
+such namespaces.
 """
 
 import json

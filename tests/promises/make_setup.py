@@ -10,6 +10,7 @@ a folder for each of the first two steps of a rotation of the CA, with:
   expected.json    what the release has read with each profile, and its own nodes in /zookeeper
 
 If the release can do that, the folder `kubernetes` has the files of `pando init --kubernetes`.
+The fixtures of 0.4.0 and 0.5.0 were recorded with a server of 0.6.0.
 """
 
 import json

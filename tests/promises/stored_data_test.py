@@ -191,7 +191,7 @@ class Dumps(Unpacked):
         file.write_text(text, encoding)
         first, lines = lines_of(text)
         expected = json.loads((self.unpacked / "expected.json").read_text())
-        server = self.server(*contents.flags()).start()
+        server = self.server(*contents.flags(), data_dir=self.folder / name).start()
         contents.pando(server, "load", "--preserve", file)
         loaded = contents.nodes(server)
         for path, line in lines.items():
@@ -210,22 +210,17 @@ class Dumps(Unpacked):
         self.assertEqual(lines_of(contents.pando(server, "dump", f"/{name}").stdout)[1], lines)
 
         namespaces = below(f"/{name}", expected["namespaces"]) if first["version"] >= 2 else {}
-        if first["version"] < 4:
-            for namespace in namespaces.values():
-                namespace.pop("members_own_top_node", None)
         self.assertEqual(contents.namespaces(server), namespaces)
 
-    def test_every_kind_of_node(self):
-        self.assert_loads("plain")
+    def test_each_dump(self):
+        names = [file.stem for file in self.unpacked.glob("*.jsonl")]
+        self.assertLessEqual({"plain", "shared"}, set(names))
+        for name in names:
+            with self.subTest(name):
+                self.assert_loads(name)
 
     def test_a_dump_that_powershell_has_saved(self):
         self.assert_loads("plain", encoding="utf-16")
-
-    def test_a_namespace(self):
-        self.assert_loads("shared")
-
-    def test_a_namespace_whose_members_own_its_top_node(self):
-        self.assert_loads("owned")
 
 
 def unissued(folder):
@@ -237,9 +232,10 @@ def unissued(folder):
     for name, text in texts.items():
         if name.endswith((".profile", "tls.crt", "tls.key")):
             text = pem.sub("", text)
-        # The properties name the key store by its absolute path.
+        # The properties name the key store by its absolute path. The base-port of 0.4.0 is
+        # dropped, because the hosts' settings have the ports.
         texts[name] = {line for line in text.splitlines()
-                       if not line.startswith("#") and ".location=" not in line}
+                       if not line.startswith(("#", "base-port")) and ".location=" not in line}
     return texts
 
 
@@ -275,7 +271,9 @@ class SetUps(Unpacked):
         harness.wait_until(lambda: self.gets_in(shop, self.host), "the profile of the release")
         for _ in range(steps_left):
             self.rotate()
-        harness.wait_until(lambda: not self.gets_in(shop, self.host), "the end of the old CA")
+        # After the second step, the release has issued that profile with the CA that stays.
+        harness.wait_until(lambda: self.gets_in(shop, self.host) == (steps_left == 1),
+                           "only the new CA")
         self.assert_is_as_recorded()
 
     def test_a_rotation_goes_on_after_its_first_step(self):
@@ -284,6 +282,8 @@ class SetUps(Unpacked):
     def test_a_rotation_goes_on_after_its_second_step(self):
         self.assert_opens("step-2", steps_left=1)
         self.assertIn("Server 3 ", self.pando("add-server", "127.0.0.3"))
+        self.assertIn(f'listen-client = "127.0.0.3:{self.port}"',
+                      (self.dir / "hosts/127.0.0.3/pandod.conf").read_text())
 
     def test_a_folder_without_a_version_takes_the_settings_over_once(self):
         self.start_host("step-1")
