@@ -246,6 +246,7 @@ TEST_F(Queues, WaiterKeepsPosition) {
   // lacks keep_place. The first place must outlast it.
   v1::LockRequest request;
   request.set_name(name());
+  request.set_claim_id(1'000);
   waiter->AsyncCall(&v1::LockService::Stub::PrepareAsyncLock, request,
                     Callback<v1::LockResponse>([](const auto&) {}), {.timeout = 3 * kPatience});
   ASSERT_TRUE(Waiting(holder.get(), 2));
