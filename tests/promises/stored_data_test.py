@@ -316,7 +316,7 @@ class SetUps(Unpacked):
             (self.dir / name).write_bytes(data)
         # Without a network, the command cannot look for the servers.
         after = secrets_in(run("unshare", "--net", harness.PANDO, "renew", "--dir", self.dir))
-        for secret, name in (("admin", "credentials"), ("admin", "super-digest"), ("tls", "ca.crt")):
+        for secret, name in ("admin", "credentials"), ("admin", "super-digest"), ("tls", "ca.crt"):
             self.assertEqual(after[f"pando-init-{secret}"][name],
                              before[f"pando-init-{secret}"][name])
         self.assertNotEqual(after["pando-init-tls"]["tls.crt"], before["pando-init-tls"]["tls.crt"])
