@@ -47,6 +47,7 @@ spec:
         - namespaceSelector: {}
       ports:
         - port: http
+
 ---
 # Source: pando/templates/pdb.yaml
 # One server at a time, even in a large ensemble: a drain waits until the previous server has caught up.
@@ -68,6 +69,7 @@ spec:
       app.kubernetes.io/name: pando
       app.kubernetes.io/instance: "pando"
       app.kubernetes.io/component: server
+
 ---
 # Source: pando/templates/services.yaml
 # For clients. Includes only ready servers. The protocol is declared as TCP, because a mesh or gateway that balances each
@@ -154,6 +156,7 @@ spec:
     - name: http
       port: 7402
       targetPort: http
+
 ---
 # Source: pando/templates/statefulset.yaml
 apiVersion: apps/v1

@@ -63,7 +63,6 @@ class Founding(unittest.TestCase):
             "an upgrade": render_in_cluster(flags=[UPGRADE]),
             "a given id": render_in_cluster(values={"clusterId": "feed000000000002"}),
             "a restore": render_in_cluster(values={"restore": {"from": "https://files/backup"}}),
-            "an old image": render_in_cluster(values={"image": {"tag": "0.3.0"}}),
         }.items():
             self.assertEqual(founding_objects(docs), {}, name)
 

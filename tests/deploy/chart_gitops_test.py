@@ -79,12 +79,11 @@ class Rendering(unittest.TestCase):
 
 class Data(unittest.TestCase):
     def test_what_cannot_be_made_again_is_no_hook_and_is_never_pruned(self):
-        for hook in ({}, {"hook": True}, {"hook": False}):
-            values = {"tls": {"enabled": True}, "backup": {"enabled": True, "persistence": hook}}
-            for docs in (documents(render(values)), render_in_cluster(values=merged(values, INIT))):
-                for kept in (one(docs, "PersistentVolumeClaim"), *of_kind(docs, "Secret")):
-                    self.assertEqual({name: value for name, value in annotations(kept).items()
-                                      if not name.startswith(("meta.helm.sh/", "pando/"))}, KEPT)
+        values = {"tls": {"enabled": True}, "backup": {"enabled": True}}
+        for docs in (documents(render(values)), render_in_cluster(values=merged(values, INIT))):
+            for kept in (one(docs, "PersistentVolumeClaim"), *of_kind(docs, "Secret")):
+                self.assertEqual({name: value for name, value in annotations(kept).items()
+                                  if not name.startswith(("meta.helm.sh/", "pando/"))}, KEPT)
 
     def test_a_claim_that_helm_cannot_take_into_the_release_is_left_alone(self):
         """The chart of 0.5.0 created the claim as a hook, so it does not belong to the release."""

@@ -1,13 +1,15 @@
 """Tests the chart with the values of `pando init`, and what it does for security without them."""
 
 import shutil
+import tarfile
 import tempfile
 import unittest
 from pathlib import Path
 
+import yaml
 from chart_founding_test import UPGRADE, founding_objects, hooks, render_in_cluster
-from chart_test import (BUCKET, CHART, INIT, JOINING, claim, cluster_with, documents, helm, merged,
-                        one, pod_of, render)
+from chart_test import (BUCKET, CHART, INIT, JOINING, ROOT, claim, cluster_with, documents, helm,
+                        merged, one, pod_of, render)
 from ordinary_clusters_test import variables
 
 FIRST_BACKUP = "Job/pando-first-backup"
@@ -33,6 +35,18 @@ class Init(unittest.TestCase):
         self.assertIn("Job", founding_objects(render_in_cluster(values=INIT)))
         on_old_volumes = render_in_cluster(claim("data-pando-1"), values=INIT)
         self.assertNotIn("Job", founding_objects(on_old_volumes))
+
+    def test_the_values_that_each_release_has_written_are_accepted(self):
+        written = []
+        for archive in (ROOT / "tests/promises/fixtures").glob("setup-*.tar.xz"):
+            with tarfile.open(archive) as tar:
+                written += [yaml.safe_load(tar.extractfile(file)) for file in tar
+                            if file.name == "kubernetes/values.yaml"]
+        self.assertTrue(written)
+        for values in written:
+            found = variables(values)
+            self.assertEqual((found["PANDO_CLUSTER_ID"], found["PANDO_MAX_VALUE_BYTES"]),
+                             (values["init"]["clusterId"], "4MiB"))
 
     def test_only_the_administrators_pod_has_the_ca(self):
         docs = render_in_cluster(values=merged(INIT, {"console": {"enabled": True}}))
@@ -73,7 +87,7 @@ class Init(unittest.TestCase):
             pod, _ = pod_of(one(documents(render(values)), "StatefulSet"))
             return pod.get("affinity", {}).get("podAntiAffinity", {}).get(REQUIRED, [])
 
-        self.assertEqual(terms(INIT), [], "the values of 0.5.0 must leave no pod pending")
+        self.assertEqual(terms(INIT), [], "it must be off unless the values turn it on")
         given = {"topologyKey": "rack", "labelSelector": {"matchLabels": {"app": "other"}}}
         first, own = terms({"oneServerPerNode": True,
                             "affinity": {"podAntiAffinity": {REQUIRED: [given]}}})
@@ -140,7 +154,7 @@ class Init(unittest.TestCase):
         for values, message in (
                 ({"init": {"enabled": False}}, "init.clusterId needs init.enabled"),
                 ({"tls": {"enabled": True, "certManager": {"enabled": True}}}, "tls.certManager"),
-                ({"image": {"tag": "0.4.0"}}, "0.5.0 or later"), (JOINING, "has taken over")):
+                (JOINING, "has taken over")):
             done = helm("template", "pando", CHART, values=merged(INIT, values), check=False)
             self.assertIn(message, done.stderr)
 

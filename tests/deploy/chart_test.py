@@ -9,6 +9,7 @@ import contextlib
 import copy
 import http.server
 import json
+import os
 import pathlib
 import re
 import subprocess
@@ -19,6 +20,8 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 CHART = ROOT / "helm/pando"
 TOOLS = ROOT / "build/tools"
+# Helm would otherwise fill the home folder with what each API server of a test has listed.
+os.environ["KUBECACHEDIR"] = str(ROOT / "build/kube-cache")
 
 import yaml  # noqa: E402  (installed by scripts/deploy-tools)
 
@@ -238,17 +241,30 @@ class Schemas(unittest.TestCase):
         self.assertNotEqual(verify(wrong).returncode, 0)
 
 
+# Helm refuses a kind of object that the API server does not list.
+SERVED_KINDS = {
+    "v1": ["ConfigMap", "Secret", "Service", "ServiceAccount", "PersistentVolumeClaim", "Pod"],
+    "apps/v1": ["StatefulSet", "Deployment"], "batch/v1": ["Job", "CronJob"],
+    "networking.k8s.io/v1": ["NetworkPolicy", "Ingress"], "policy/v1": ["PodDisruptionBudget"],
+    "cert-manager.io/v1": ["Certificate", "Issuer"],
+    "monitoring.coreos.com/v1": ["ServiceMonitor", "PrometheusRule"]}
+
+
 @contextlib.contextmanager
 def cluster_with(*objects, namespace="default"):
     """An API server that has only these objects. Yields the flags with which helm reads them."""
-    groups = {"apps/v1": ("/apis/apps/v1", ["StatefulSet"]),
-              "batch/v1": ("/apis/batch/v1", ["Job"]),
-              "v1": ("/api/v1", ["ConfigMap", "Secret", "ServiceAccount", "PersistentVolumeClaim",
-                                 "Pod"])}
+    groups = {group: ("/api/v1" if group == "v1" else f"/apis/{group}", kinds)
+              for group, kinds in SERVED_KINDS.items()}
     responses = {path: {"kind": "APIResourceList", "apiVersion": "v1", "groupVersion": group,
                         "resources": [{"name": f"{kind.lower()}s", "kind": kind,
                                        "namespaced": True, "verbs": ["get"]} for kind in kinds]}
                  for group, (path, kinds) in groups.items()}
+    responses["/version"] = {"major": "1", "minor": KUBERNETES[-1].split(".")[1],
+                             "gitVersion": f"v{KUBERNETES[-1]}"}
+    responses["/api"] = {"kind": "APIVersions", "versions": ["v1"]}
+    responses["/apis"] = {"kind": "APIGroupList", "groups": [
+        {"name": group.split("/")[0], "versions": [{"groupVersion": group, "version": "v1"}]}
+        for group in groups if group != "v1"]}
     for one_object in objects:
         responses[f"{groups[one_object['apiVersion']][0]}/namespaces/{namespace}/"
                   f"{one_object['kind'].lower()}s/{one_object['metadata']['name']}"] = one_object
@@ -273,7 +289,9 @@ def cluster_with(*objects, namespace="default"):
         thread = threading.Thread(target=server.serve_forever)
         thread.start()
         try:
-            yield ["--dry-run=server", "--kube-apiserver", f"http://127.0.0.1:{server.server_port}"]
+            # The server has no schemas, and its objects lack the marks of Helm.
+            yield ["--dry-run=server", "--disable-openapi-validation", "--take-ownership",
+                   "--kube-apiserver", f"http://127.0.0.1:{server.server_port}"]
         finally:
             server.shutdown()
             thread.join()

@@ -24,7 +24,7 @@ def config_maps(docs):
 
 class HeldUpgrades(unittest.TestCase):
     def test_a_new_release_holds_them_from_then_on(self):
-        for values in (None, {"clusterId": "feed000000000002"}, {"image": {"tag": "0.3.0"}}):
+        for values in (None, {"clusterId": "feed000000000002"}):
             installed = render_in_cluster(values=values)
             self.assertEqual(held(installed), "on", values)
             upgraded = render_in_cluster(*config_maps(installed), flags=[UPGRADE], values=values)

@@ -81,20 +81,6 @@ class Embedded(unittest.TestCase):
             self.assertRegex(render({"backup": {"enabled": True, "schedule": schedule}}),
                              rf"name: PANDO_BACKUP_MAX_AGE\s+value: {age}\n")
 
-    def test_servers_of_an_old_image_are_backed_up_by_the_version_of_the_chart(self):
-        version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
-        digest = "sha256:" + "0" * 64
-        storage = {"endpoint": "https://s3.example", "existingSecret": "s3", "image": "my/rclone"}
-        for tag, used in (("0.3.0", version), ("9.0.0", f"9.0.0@{digest}")):
-            values = {"image": {"repository": "my/pando", "tag": tag, "digest": digest},
-                      "backup": {"enabled": True}}
-            for more, images in (({}, []), ({"backup": {"url": "s3://bucket"},
-                                             "objectStorage": storage}, ["my/rclone"])):
-                pod, _ = pod_of(one(documents(render(merged(values, more))), "CronJob"))
-                containers = pod.get("initContainers", []) + pod["containers"]
-                self.assertEqual([container["image"] for container in containers],
-                                 [f"my/pando:{used}", *images])
-
     def test_as_a_subchart(self):
         parent = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(CHART, parent / "charts/pando")
@@ -142,6 +128,10 @@ class Refusals(unittest.TestCase):
             "restore.from=http://a/file,objectStorage.caSecret=mine": "https://",
             "restore.from=/backups/file": "extraVolumeMounts",
             "restore.from=s3://bucket/folder/": "from",
+            "image.tag=0.5.0": "the image of 0.6.0 first", "image.tag=0.6.0": None,
+            "backup.persistence.hook=false": "remove backup.persistence.hook",
+            "podSecurityContext=null": "cannot be empty",
+            "containerSecurityContext=null": "cannot be empty",
             "restore.above=5": "needs restore.from",
             r"commonLabels.app\.kubernetes\.io/name=mine": "commonLabels cannot set"})
 
@@ -149,8 +139,7 @@ class Refusals(unittest.TestCase):
         with cluster_with(claim("data-pando-2")) as flags:
             self.check({URL: "data-pando-2 exists", f"{URL},fullnameOverride=new": None}, *flags)
         with cluster_with(claim("one")) as flags:
-            self.check({"restore.from=pvc://one/file": None,
-                        f"{URL},image.tag=0.4.0": "needs an image of 0.5.0"}, *flags)
+            self.check({"restore.from=pvc://one/file": None}, *flags)
         restored = one(documents(helm("template", "pando", CHART, "--set", URL).stdout),
                        "StatefulSet")
         for ready, error in ((0, None), (3, "never replaces")):

@@ -57,11 +57,20 @@ class CopiedChart(unittest.TestCase):
             for pod in pods(text).values():
                 self.assertRegex(pod["containers"][0]["image"], r"^pando:\w[\w.-]*$")
 
-    def test_an_upgrade_that_reuses_the_values_of_the_first_release_gets_the_defaults(self):
+    def reusing_the_values_of(self, commit):
         """With --reuse-values, Helm takes the old values.yaml instead of the new one."""
         (self.chart / "values.yaml").write_bytes(subprocess.check_output(
-            ["git", "-C", ROOT, "show", "63b9b05:helm/pando/values.yaml"]))
-        self.assertEqual(helm("template", "pando", self.chart, "-n", "default").stdout, render())
+            ["git", "-C", ROOT, "show", f"{commit}:helm/pando/values.yaml"]))
+        return helm("template", "pando", self.chart, "-n", "default", check=False)
+
+    def test_an_upgrade_may_reuse_the_values_of_the_last_release(self):
+        commit = subprocess.check_output([ROOT / "scripts/released", "commit"], text=True).strip()
+        self.assertEqual(self.reusing_the_values_of(commit).stdout, render())
+
+    def test_the_reused_values_of_earlier_releases_are_refused(self):
+        for version, commit in ("0.1.0", "63b9b05"), ("0.5.0", "885d4a69"):
+            self.assertIn("--reset-then-reuse-values", self.reusing_the_values_of(commit).stderr,
+                          version)
 
 
 class Names(unittest.TestCase):

@@ -1,4 +1,4 @@
-"""Upgrades the package of the last release to that of scripts/package, without anyone to answer dpkg.
+"""Upgrades the package of the last release to that of scripts/package, with nobody to answer dpkg.
 
 The earlier package has its release's maintainer scripts, conffiles and units, but no programs,
 which dpkg only replaces. So no release is compiled. `make package-test` runs this as root."""

@@ -22,7 +22,7 @@ from story.shop import Shop
 from story.steps import MACHINE_CHECKS
 
 INIT, SECRETS, INSTALL, ADD_APP = BLOCKS["Set up on Kubernetes"][0].splitlines()
-# The manual of 0.5.0 has this command in the place of SECRETS.
+# An operator may type this in the place of SECRETS.
 APPLY_SECRETS = "kubectl apply -f ensemble/secrets.yaml"
 BOOTSTRAP = "app.kubernetes.io/component=bootstrap"
 SERVERS = "app.kubernetes.io/component=server"
@@ -32,6 +32,10 @@ cat >flux/all.yaml
 echo '{resources: [all.yaml], labels: [{pairs: {origin: flux}}]}' >flux/kustomization.yaml
 exec kubectl kustomize flux
 """
+# Helm runs a post-renderer only as a plugin.
+PLUGIN = {"apiVersion": "v1", "type": "postrenderer/v1", "name": "flux", "version": "1.0.0",
+          "runtime": "subprocess",
+          "runtimeConfig": {"platformCommand": [{"command": "${HELM_PLUGIN_DIR}/render"}]}}
 
 
 class Operator(Reader, unittest.TestCase):
@@ -352,16 +356,13 @@ class InstallAgain(Operator):
 
 
 class FromTheLastRelease(Operator):
-    """The chart, the values and the commands are those of 0.5.0. The image is today's."""
+    """The chart is that of the last release. The image is today's."""
 
     def test_no_claim_is_lost_and_no_pod_is_pending(self):
-        source = subprocess.check_output([ROOT / "scripts/released", "source", "0.5.0"], text=True)
+        source = subprocess.check_output([ROOT / "scripts/released", "source"], text=True)
         self.create_secrets()
-        written = yaml.safe_load(self.values.read_text())
-        self.values.write_text(yaml.safe_dump({
-            **{name: written[name] for name in ("init", "fullnameOverride", "zookeeper")},
-            "backup": {"enabled": True},
-            "image": {"repository": "localhost/pando", "tag": "test"}}))
+        self.add_values({"image": {"tag": "test"}, "oneServerPerNode": False,
+                         "backup": {"persistence": {"ownPod": False}}})
         # Two servers get volumes on one node.
         spare = next(iter(self.get("nodes")))
         self.kubectl("taint", "node", spare, "away=yes:NoSchedule")
@@ -379,8 +380,7 @@ class FromTheLastRelease(Operator):
             self.say(command.strip())
         self.assert_in_order("majority-on-one-machine", "majority-in-one-zone")
 
-        # The chart of 0.5.0 created the claim of the backups as a hook. A failed upgrade must not
-        # delete that claim.
+        # A failed upgrade must not delete the claim of the backups.
         self.type(f"! {reuse} --cleanup-on-fail --timeout=10s "
                   "--set image.tag=missing,image.pullPolicy=Never")
         self.assertEqual(self.volumes(), volumes)
@@ -391,7 +391,7 @@ class FromTheLastRelease(Operator):
         self.restore("pando-admin")
         self.wait_for_pods()
 
-        # The operator follows the advice of the changelog, at first too early.
+        # The operator turns oneServerPerNode on, at first too early.
         self.type(f"! {reuse} --set oneServerPerNode=true")
         self.assertIn("share the node", self.kubectl("logs", "job/pando-resize-before"))
         nodes = self.node_of("server")
@@ -413,8 +413,9 @@ class GitOps(Operator):
         (self.folder / "flux").mkdir()
         (self.folder / "flux/render").write_text(POST_RENDERER)
         (self.folder / "flux/render").chmod(0o755)
+        (self.folder / "flux/plugin.yaml").write_text(yaml.safe_dump(PLUGIN))
         for command in (INSTALL, BLOCKS["Change a setting"][0].strip()):
-            self.type(f"{command} --wait-for-jobs --post-renderer flux/render")
+            self.type(f"HELM_PLUGINS=$PWD {command} --wait-for-jobs --post-renderer flux")
         self.assertIn("pando-backup", self.get("pvc", "-l", "origin=flux"))
         self.type(ADD_APP)
         self.assert_in_order()

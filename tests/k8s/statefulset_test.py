@@ -9,7 +9,6 @@ was acknowledged under load may be lost.
 import base64
 import functools
 import hashlib
-import json
 import os
 import pathlib
 import subprocess
@@ -53,10 +52,6 @@ def render_with_helm(values, existing, is_upgrade, chart=ROOT / "helm/pando"):
     """Renders the chart as `helm install` and `helm upgrade` do, which see the cluster."""
     with cluster_with(*existing, namespace="pando") as flags:
         return render(values, *flags, f"--is-upgrade={is_upgrade}", chart=chart)
-
-
-def released(*words):
-    return subprocess.check_output([ROOT / "scripts/released", *words], text=True).split()
 
 
 class Load:
@@ -224,17 +219,6 @@ class ChartLifecycle(unittest.TestCase):
             self.cluster.create_pod(name)
         self.cluster.wait_ready()
 
-    def notes_on_the_cluster_id(self):
-        return json.loads(self.pando("doctor", "--only=cluster-id", "-o", "json"))["findings"]
-
-    def name_the_ensemble(self):
-        """The operator follows the advice of `pando doctor`."""
-        (note,) = self.notes_on_the_cluster_id()
-        self.assertIn("clusterId", note["advice"])
-        self.upgrade(clusterId=json.loads(self.pando("status", "-o", "json"))["cluster_id"])
-        self.cluster.roll()
-        self.assertEqual(self.notes_on_the_cluster_id(), [])
-
     def wait_for_repair(self, pod):
         self.cluster.wait_ready()
         wait_until(lambda: pod.execute("pando", "--linearizable", "member", "check-voters",
@@ -277,11 +261,10 @@ class LifecycleFromOneServer(ChartLifecycle):
 class LifecycleFromTheLastChart(ChartLifecycle):
     """The chart of the last release has installed the servers."""
 
-    RELEASE = released("list")[-1]
     STEPS = ("upgrade_the_chart",)
 
     def found(self):
-        (source,) = released("source", self.RELEASE)
+        source = subprocess.check_output([ROOT / "scripts/released", "source"], text=True).strip()
         self.cluster.render = functools.partial(render_with_helm, chart=f"{source}/helm/pando")
         super().found()
 
@@ -289,13 +272,6 @@ class LifecycleFromTheLastChart(ChartLifecycle):
         self.cluster.render = render_with_helm
         self.upgrade()
         self.cluster.roll()
-
-
-class LifecycleFromAChartWithoutAnId(LifecycleFromTheLastChart):
-    """The servers have founded their ensemble by themselves, as they did before --cluster-id."""
-
-    RELEASE = "0.3.0"
-    STEPS_AFTER_THE_LOAD = ("miss_all_volumes", "name_the_ensemble")
 
 
 class LifecycleWithTls(ChartLifecycle):

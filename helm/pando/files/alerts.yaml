@@ -59,11 +59,10 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.ensemble }} refuses writes with OVERLOADED"
           description: Writes arrive faster than the disk can store them.
-      # Older servers export no verdict. Two voters count if there is a third member, which may be under repair.
+      # Two voters count if there is a third member, which may be under repair.
       - alert: PandoNoSpareServer
         expr: >-
-          (pando_raft_voters_healthy or pando_raft_members_heard - pando_raft_learners_heard)
-          <= (pando_raft_members - pando_raft_learners) / 2 + 1
+          pando_raft_voters_healthy <= (pando_raft_members - pando_raft_learners) / 2 + 1
           and pando_raft_members - pando_raft_learners > 1 and pando_raft_members > 2
           and on (namespace, ensemble, instance) pando_raft_role{role="leader"} == 1
         for: 5m
@@ -197,9 +196,8 @@ groups:
           description: Its log and /readyz say what it waits for.
 
       # --- A server is slow or full ------------------------------------------------------------
-      # The fixed size is for servers before 0.4.0, whose files do not shrink to fit a volume.
       - alert: PandoDiskNearlyFull
-        expr: pando_disk_free_bytes < (pando_disk_warning_bytes or pando_disk_free_bytes * 0 + 1073741824)
+        expr: pando_disk_free_bytes < pando_disk_warning_bytes
         for: 5m
         labels:
           severity: warning

@@ -63,7 +63,7 @@ has_leader() {
     "If the installation has never succeeded, uninstall the release and install it again. Nothing was changed."
 }
 
-# Runs `pando member $1` for the servers of the release. Images before 0.4.0 do not know the option.
+# Runs `pando member $1` for the servers of the release.
 for_release() { pando member "$1" "$REPLICAS" ${FIRST_ID:+--first-id "$FIRST_ID"}; }
 
 # Tries a command five times. A busy server may look unhealthy for a moment, which is no reason to fail an upgrade.
@@ -86,7 +86,7 @@ check_placement() {
   fi
   if [ "$ALLOW_UNAVAILABLE" != true ] && echo "${machines:-?}" | grep -qxF '?'; then
     fail "oneServerPerNode could leave a pod pending, because the servers do not name their nodes." \
-      "If their chart or image is older than 0.6.0, upgrade without that value first. Otherwise see 'pando doctor'. Nothing was changed."
+      "See 'pando doctor'. Nothing was changed."
   fi
 }
 

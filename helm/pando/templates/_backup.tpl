@@ -12,17 +12,6 @@
 {{- end -}}
 {{- end -}}
 
-{{/* The image and settings of a backup job's container. An older image lacks `pando backup`, so the job then uses the
-image of the chart's own version, which can back up the older servers. */}}
-{{- define "pando.backupContainer" -}}
-{{- if include "pando.hasOldImage" . -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Chart.AppVersion | replace "+" "_") | quote }}
-{{ include "pando.smallContainer" . }}
-{{- else -}}
-{{ include "pando.jobContainer" . }}
-{{- end -}}
-{{- end -}}
-
 {{/* Name of the claim that has the backups; empty if they are not on a volume. */}}
 {{- define "pando.backupClaim" -}}
 {{- if and .Values.backup.enabled (not .Values.backup.url) -}}
@@ -90,7 +79,7 @@ spec:
   initContainers:
     - name: copy-pando
       {{- include "pando.shell" (list . "copy-pando") | nindent 6 }}
-      {{- include "pando.backupContainer" . | nindent 6 }}
+      {{- include "pando.jobContainer" . | nindent 6 }}
       env:
         - name: TMPDIR
           value: /var/lib/backup
@@ -100,7 +89,7 @@ spec:
   {{- end }}
   containers:
     - name: {{ .component }}
-      {{- include ($url | empty | ternary "pando.backupContainer" "pando.rcloneContainer") . | nindent 6 }}
+      {{- include ($url | empty | ternary "pando.jobContainer" "pando.rcloneContainer") . | nindent 6 }}
       command: [/bin/sh, -euc]
       args:
         - |

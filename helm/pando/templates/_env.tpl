@@ -59,8 +59,6 @@ overrides the chart. */}}
       key: cluster-id
       optional: true
 {{- end }}
-# This is a variable and not a flag, because after a rollback an image before 0.4.0 ignores the variable, but would
-# refuse the flag.
 - name: PANDO_HOLD_UPGRADES
   valueFrom:
     configMapKeyRef:

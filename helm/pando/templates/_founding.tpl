@@ -21,10 +21,9 @@ Without a cluster, a lookup returns nothing at all, whereas a cluster returns a 
 
 {{/* Not empty if this installation may found the ensemble.
 
-A restored ensemble needs no bootstrap, and takes its id from the backup. The servers of releases before 0.4.0 would ignore the
-id, and contradict it after their upgrade. */}}
+A restored ensemble needs no bootstrap, and takes its id from the backup. */}}
 {{- define "pando.mayFound" -}}
-{{- if not (or .Values.clusterId (.Values.restore).from (include "pando.hasOldImage" .)) }}{{ include "pando.isNew" . }}{{ end -}}
+{{- if not (or .Values.clusterId (.Values.restore).from) }}{{ include "pando.isNew" . }}{{ end -}}
 {{- end -}}
 
 {{- define "pando.givenClusterId" -}}

@@ -55,6 +55,14 @@
 {{- if and .Values.image.digest (contains "@" (.Values.image.tag | default "")) -}}
 {{- fail "image.digest and image.tag both have a digest: remove that of the tag" -}}
 {{- end -}}
+{{- range list "podSecurityContext" "containerSecurityContext" -}}
+{{- if not (get $.Values .) -}}
+{{- fail (printf "%s cannot be empty: leave it out to get its defaults, or set single fields to null" .) -}}
+{{- end -}}
+{{- end -}}
+{{- if regexMatch "^v?0\\.[1-5]\\." (.Values.image.tag | default "") -}}
+{{- fail (printf "image.tag is %s, but this chart needs an image of 0.6.0 or later: upgrade with the chart and the image of 0.6.0 first" .Values.image.tag) -}}
+{{- end -}}
 {{- include "pando.requirements" . -}}
 {{- $chosen := include "pando.chosenClusterId" . -}}
 {{- $given := (.Values.init).clusterId -}}

@@ -1,6 +1,10 @@
-{{/* Empty if the chart renders nothing. An upgrade with --reuse-values may lack the value. */}}
+{{/* Empty if the chart renders nothing. Every template asks this first, so it also refuses the defaults of a chart before
+0.6.0, which `helm upgrade --reuse-values` passes on from one revision to the next. */}}
 {{- define "pando.enabled" -}}
-{{- if ne (toString .Values.enabled) "false" }}true{{ end -}}
+{{- if or (not (hasKey .Values "enabled")) (hasKey .Values.backup.persistence "hook") -}}
+{{- fail "the values are those of a chart before 0.6.0: remove backup.persistence.hook if you have set it, and use --reset-then-reuse-values instead of --reuse-values" -}}
+{{- end -}}
+{{- if .Values.enabled }}true{{ end -}}
 {{- end -}}
 
 {{/* Name of all objects: the name of the release, with "pando" in it. Short enough for the labels made of pod names (63).
@@ -85,11 +89,6 @@ annotations: {{- toYaml . | nindent 2 }}
 {{ list $tagged .Values.image.digest | compact | join "@" | quote }}
 {{- end -}}
 
-{{/* Not empty if the image is that of a release before 0.4.0. */}}
-{{- define "pando.hasOldImage" -}}
-{{- if regexMatch "^v?0\\.[1-3]\\." (.Values.image.tag | default "") }}true{{ end -}}
-{{- end -}}
-
 {{/* The affinity of the servers' pods, as a mapping. */}}
 {{- define "pando.serverAffinity" -}}
 {{- $affinity := deepCopy (.Values.affinity | default dict) -}}
@@ -98,24 +97,12 @@ annotations: {{- toYaml . | nindent 2 }}
 {{- if .Values.oneServerPerNode -}}
 {{- $required := "requiredDuringSchedulingIgnoredDuringExecution" -}}
 {{- $_ := set $affinity "podAntiAffinity" (set $anti $required (append (get $anti $required | default list) $term)) -}}
-{{- else if has (dict "topologyKey" $term.topologyKey "whenUnsatisfiable" "ScheduleAnyway") (include "pando.topologySpread" . | fromYamlArray) -}}
+{{- else if has (dict "topologyKey" $term.topologyKey "whenUnsatisfiable" "ScheduleAnyway") (.Values.topologySpread | default list) -}}
 {{- /* The scheduler ignores all preferred spreads on a node that lacks the key of one, such as a zone. */ -}}
 {{- $preferred := "preferredDuringSchedulingIgnoredDuringExecution" -}}
 {{- $_ := set $affinity "podAntiAffinity" (set $anti $preferred (append (get $anti $preferred | default list) (dict "weight" 100 "podAffinityTerm" $term))) -}}
 {{- end -}}
 {{ toYaml $affinity }}
-{{- end -}}
-
-{{/* The value topologySpread. `helm upgrade --reuse-values` brings back the default of the charts before 0.6.0, with which two servers
-that have their volumes on one node could not restart beside a free node. That default stands for today's. */}}
-{{- define "pando.topologySpread" -}}
-{{- $node := dict "topologyKey" "kubernetes.io/hostname" "whenUnsatisfiable" "DoNotSchedule" -}}
-{{- $zone := dict "topologyKey" "topology.kubernetes.io/zone" "whenUnsatisfiable" "ScheduleAnyway" -}}
-{{- if deepEqual .Values.topologySpread (list $node $zone) -}}
-{{ list (set $node "whenUnsatisfiable" "ScheduleAnyway") $zone | toYaml }}
-{{- else -}}
-{{ .Values.topologySpread | default list | toYaml }}
-{{- end -}}
 {{- end -}}
 
 {{/* Full DNS names of the Services. */}}
@@ -174,17 +161,6 @@ args:
     {{- end }}
 {{- end -}}
 
-{{/* `helm upgrade --reuse-values` does not read values.yaml, so a release that was installed without the two security contexts
-gets their defaults from here. */}}
-{{- define "pando.podSecurityContext" -}}
-{{- toYaml (.Values.podSecurityContext | default (dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532
-      "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault"))) -}}
-{{- end -}}
-{{- define "pando.containerSecurityContext" -}}
-{{- toYaml (.Values.containerSecurityContext | default (dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true
-      "capabilities" (dict "drop" (list "ALL")))) -}}
-{{- end -}}
-
 {{/* Name of the pods' service account; empty for the default one of the namespace. */}}
 {{- define "pando.serviceAccount" -}}
 {{- with .Values.serviceAccount -}}
@@ -216,7 +192,7 @@ nodeSelector: {{- toYaml . | nindent 2 }}
 {{- with concat (.Values.tolerations | default list) (.tolerations | default list) }}
 tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
-securityContext: {{- include "pando.podSecurityContext" . | nindent 2 }}
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- end -}}
 
 {{- define "pando.jobContainer" -}}
@@ -226,7 +202,7 @@ image: {{ include "pando.image" . }}
 
 {{- define "pando.smallContainer" -}}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
-securityContext: {{- include "pando.containerSecurityContext" . | nindent 2 }}
+securityContext: {{- toYaml .Values.containerSecurityContext | nindent 2 }}
 resources:
   requests:
     cpu: 50m

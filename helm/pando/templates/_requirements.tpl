@@ -19,11 +19,9 @@ that it needs, and a description of that. */}}
 {{- range list
   (list $init.clusterId "init.clusterId" $init.enabled "init.enabled=true")
   (list $init.enabled "init.enabled" (not (or $tls.existingSecret $tls.certManager.enabled $tls.extraNames)) "the certificate of `pando init`, without tls.existingSecret, tls.certManager or tls.extraNames (`pando init --name` adds names)")
-  (list $init.enabled "init.enabled" (not (regexMatch "^v?0\\.[1-4]\\." (.Values.image.tag | default ""))) "an image.tag of 0.5.0 or later")
   (list $init.enabled "init.enabled" (not $awaits) "a release that has taken over (join.takeOver), because the other servers do not trust its CA")
   (list $tls.existingSecret "tls.existingSecret" $tls.enabled "tls.enabled=true")
   (list $tls.optional "tls.optional" $hasTls "tls.enabled=true")
-  (list $tls.optional "tls.optional" (not (include "pando.hasOldImage" .)) "an image.tag of 0.4.0 or later")
   (list (and $tls.optional .Values.zookeeper.enabled (not $init.enabled)) "tls.optional with zookeeper.enabled" ($service.ports).zookeeper "service.ports.zookeeper, such as 7403, or the Service's port would change when TLS is required")
   (list $tls.certManager.enabled "tls.certManager.enabled" $tls.enabled "tls.enabled=true")
   (list $ownIssuer "tls.certManager.issuer" (or $tls.certManager.enabled $tls.existingSecret) "tls.certManager.enabled=true")

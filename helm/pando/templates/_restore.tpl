@@ -8,9 +8,6 @@
 {{- fail "restore.from never replaces the data of an existing release: install a new one" -}}
 {{- end -}}
 {{- else -}}
-{{- if regexMatch "^v?0\\.[1-4]\\." ($.Values.image.tag | default "") -}}
-{{- fail "restore.from needs an image of 0.5.0 or later: use that, or the chart of the image's version" -}}
-{{- end -}}
 {{- range include "pando.serverClaims" $ | default "[]" | fromJsonArray -}}
 {{- fail (printf "restore.from needs new volumes, but the claim %s exists: choose another name for the release, or delete its old claims. To use their data, remove restore.from" .) -}}
 {{- end -}}

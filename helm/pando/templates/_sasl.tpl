@@ -1,5 +1,4 @@
-{{/* Variables, mounts and volumes of a server for the values `sasl`, which an upgrade with --reuse-values may lack. Each may
-be empty. */}}
+{{/* Variables, mounts and volumes of a server for the values `sasl`. Each may be empty. */}}
 {{- define "pando.saslEnv" -}}
 {{- $sasl := .Values.sasl | default dict -}}
 {{- if $sasl.usersSecret }}

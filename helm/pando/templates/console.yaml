@@ -31,7 +31,6 @@ spec:
             - --listen=0.0.0.0:7409
             - --endpoints={{ include "pando.stayingEndpoints" . }}
             - --allow-host={{ join "," $hosts }}
-            {{- /* `helm upgrade --reuse-values` does not read the default from values.yaml. */}}
             {{- if ne (toString $console.readOnly) "false" }}
             - --read-only
             {{- end }}

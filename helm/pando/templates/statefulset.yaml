@@ -74,7 +74,7 @@ spec:
       {{- with .Values.tolerations }}
       tolerations: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with include "pando.topologySpread" . | fromYamlArray }}
+      {{- with .Values.topologySpread }}
       topologySpreadConstraints:
         {{- range . }}
         - topologyKey: {{ .topologyKey | quote }}
@@ -91,7 +91,7 @@ spec:
       {{- end }}
       # After stopDelaySeconds, preStop takes up to 20 s, and pandod up to 10 s to stop.
       terminationGracePeriodSeconds: {{ add 45 $stopDelay }}
-      securityContext: {{- include "pando.podSecurityContext" . | nindent 8 }}
+      securityContext: {{- toYaml .Values.podSecurityContext | nindent 8 }}
       {{- with .Values.initContainers }}
       initContainers: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -171,7 +171,7 @@ spec:
                     {{- end }}
                     {{- include "pando.script" (list . "files/pre-stop.sh" 20) }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
-          securityContext: {{- include "pando.containerSecurityContext" . | nindent 12 }}
+          securityContext: {{- toYaml .Values.containerSecurityContext | nindent 12 }}
           volumeMounts:
             - name: data
               mountPath: /var/lib/pando
