@@ -7,7 +7,7 @@ use std::future::pending;
 use std::time::Duration;
 
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep};
 use tokio::{join, select};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
@@ -15,7 +15,7 @@ use tonic::transport::Channel;
 
 use crate::connection::{Connection, next, tree};
 use crate::life::Life;
-use crate::silence::{SilenceLimit, fell_silent};
+use crate::silence::{SilenceLimit, await_answer, fell_silent};
 use crate::v1::session_service_client::SessionServiceClient;
 use crate::v1::{self, SessionState};
 use crate::watches::STALL_INTERVAL;
@@ -124,7 +124,7 @@ async fn receive(
         let limit = life.pipeline_silence.of(base);
         let silence = async {
             life.backlog.awaits_answer().await;
-            sleep(limit).await;
+            await_answer(limit).await;
         };
         let first = held.front().and_then(|response| response.header).unwrap_or_default();
         select! {
@@ -174,7 +174,6 @@ async fn beat(
 ) -> Result<std::convert::Infallible> {
     let session_timeout = life.timeout();
     let patience = session_timeout / PATIENCE_PER_TIMEOUT;
-    let silent = |_| Error::no_server("the server does not answer");
     let (beats, stream) = mpsc::channel(1);
     let mut client = SessionServiceClient::new(connection.clone());
     let mut answers: Option<Streaming<v1::KeepAliveResponse>> = None;
@@ -191,7 +190,11 @@ async fn beat(
             }
             next(answers.as_mut().expect("it is open")).await
         };
-        let answer = timeout(patience, exchange).await.map_err(silent)??;
+        let answer = select! {
+            biased;
+            answer = exchange => answer?,
+            () = await_answer(patience) => return Err(Error::no_server("the server does not answer")),
+        };
         life.heard(answer.header);
         let pause = match answer.state() {
             SessionState::Expired => return Err(Error::lost("the session is over")),

@@ -263,7 +263,9 @@ impl Keeper {
             if first.is_some() {
                 self.create_first(session, left_by(stat), first).await?;
             } else {
-                settle(stat).await?;
+                // The initial state has the session's own node even if it is unreadable. Such a
+                // node is replaced, because its ACL may name an earlier password.
+                settle(if stat.is_some() { self.read(session).await? } else { None }).await?;
                 self.status.send_modify(|status| drop(status.error.take_if(|_| status.is_present)));
             }
             loop {

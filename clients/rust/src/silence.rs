@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicU32;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use tokio::time::timeout;
+use tokio::time::{sleep, timeout};
 
 use crate::{Error, Result};
 
@@ -16,6 +16,14 @@ const DOUBLINGS_MAX: u32 = 3;
 /// Ends an attempt after [`ATTEMPT_MAX`], with an error after which the call is repeated.
 pub(crate) async fn bounded<T>(attempt: impl Future<Output = Result<T>>) -> Result<T> {
     timeout(ATTEMPT_MAX, attempt).await.unwrap_or_else(|_| Err(fell_silent(ATTEMPT_MAX)))
+}
+
+/// Returns after `limit`. The time passes in two steps. If an interceptor has blocked the thread
+/// through the first, the answers that have arrived are read in the second.
+pub(crate) async fn await_answer(limit: Duration) {
+    let last_step = limit / 4;
+    sleep(limit - last_step).await;
+    sleep(last_step).await;
 }
 
 pub(crate) fn fell_silent(limit: Duration) -> Error {

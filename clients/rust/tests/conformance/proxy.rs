@@ -4,12 +4,13 @@ use std::time::Duration;
 
 use pando::tonic::{GrpcMethod, Request};
 use pando::v1::election_service_client::ElectionServiceClient;
-use pando::v1::{LeaderRequest, SetAclRequest, WalkRequest};
+use pando::v1::lock_service_client::LockServiceClient;
+use pando::v1::{LeaderRequest, LockRequest, SetAclRequest, WalkRequest};
 use pando::{Event, Options, Reason, Session, Watch, parse_acl};
 use tokio::time::timeout;
 
 use crate::steered_proxy::SteeredProxy;
-use crate::world::{PATIENCE, World, eventually, failed, lock, soon, until};
+use crate::world::{PATIENCE, World, eventually, failed, soon, until};
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -121,7 +122,14 @@ async fn waiter_keeps_position() {
     // The server deletes this second place some time after its call has broken, because the request
     // lacks keep_place. The first place must outlast it.
     let (bare, name) = (waiter.with_timeout(3 * PATIENCE), world.root.clone());
-    let bare = tokio::spawn(async move { lock(&bare, &name, None).await });
+    let bare = tokio::spawn(async move {
+        let request = &LockRequest { name, claim_id: 1000, ..Default::default() };
+        let call = bare.call(|connection, header| async move {
+            let request = LockRequest { header: Some(header), ..request.clone() };
+            Ok(LockServiceClient::new(connection).lock(request).await?)
+        });
+        call.await
+    });
     has_places(&holder, &world.root, 3).await;
     proxy.steer("Lock", "403");
     world.ask(&format!("cut {front}"));
