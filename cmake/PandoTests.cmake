@@ -1,5 +1,5 @@
 # How tests are registered. A test's label decides which make target runs it: `make test-long` runs those labelled
-# `long`, `make test-go` those labelled `go`, and `make test` all others. The default build target builds only what
+# `long`, `make test-long/go` those labelled `go`, and `make test` all others. The default build target builds only what
 # `make test` needs.
 if(NOT PANDO_TESTS)
   return()

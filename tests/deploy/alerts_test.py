@@ -2,7 +2,7 @@
 that the alert fires, and ends afterwards.
 
 Excludes the alerts in NOT_CAUSED. The rules are those of the project with shorter delays
-(hasten.py). `make alerts-test` runs this. It needs root and strace, for a small disk and a slow
+(hasten.py). `make test-deploy` runs this. It needs root and strace, for a small disk and a slow
 one.
 """
 

@@ -1,7 +1,7 @@
 """Renders the chart with many combinations of values, and validates the result against the schemas
 of Kubernetes.
 
-`make deploy-test` runs it, after it has installed the tools in build/tools.
+`make test-deploy` runs it, after it has installed the tools in build/tools.
 """
 
 import base64

@@ -1,6 +1,6 @@
 """Tests the chart with the names, versions, values and policies of ordinary clusters.
 
-`make deploy-test` runs it. tests/k8s/scheduler_test.py tries the placement with a real scheduler.
+`make test-deploy` runs it. tests/k8s/scheduler_test.py tries the placement with a real scheduler.
 """
 
 import base64

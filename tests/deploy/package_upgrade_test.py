@@ -1,7 +1,7 @@
 """Upgrades the package of the last release to that of scripts/package, with nobody to answer dpkg.
 
 The earlier package has its release's maintainer scripts, conffiles and units, but no programs,
-which dpkg only replaces. So no release is compiled. `make package-test` runs this as root."""
+which dpkg only replaces. So no release is compiled. `make test-package` runs this as root."""
 
 import pathlib
 import subprocess

@@ -1,5 +1,5 @@
 """Follows docs/production.md and docs/disaster-recovery.md for a new ensemble, on hosts with
-systemd. The first is also the administrator's machine. `make package-test` runs this as root."""
+systemd. The first is also the administrator's machine. `make test-package` runs this as root."""
 
 import json
 import shutil

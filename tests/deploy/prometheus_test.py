@@ -1,7 +1,7 @@
 """Tests the alerts and dashboards with a real Prometheus that scrapes real servers: it evaluates
 all rules, and has data for all of their metrics and for all panels.
 
-`make deploy-test` runs it, after it has installed Prometheus in build/tools.
+`make test-deploy` runs it, after it has installed Prometheus in build/tools.
 """
 
 import json

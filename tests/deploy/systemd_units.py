@@ -1,5 +1,5 @@
 """The package's units under a real systemd, on a Debian 12 that has Debian's ZooKeeper. That system
-runs in systemd-nspawn, without a network. `make package-test` runs this as root."""
+runs in systemd-nspawn, without a network. `make test-package` runs this as root."""
 
 import pathlib
 import re

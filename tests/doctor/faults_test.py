@@ -1,4 +1,4 @@
-"""Causes the findings of `pando doctor` that take long or need root. `make doctor-test` runs it.
+"""Causes the findings of `pando doctor` that take long or need root. `make test-long/doctor` runs it.
 
 It runs in a network namespace and a mount namespace of its own, so that its addresses and file
 systems reach nothing else.
@@ -68,7 +68,7 @@ class Members(FaultCase):
                          "connection refused.*\n.*server 1 answers at")
 
     def test_an_ensemble_that_is_not_formed(self):
-        server = self.ensemble().servers[1].spawn()
+        server = self.ensemble(with_id=False).servers[1].spawn()
         report = self.expect({"not-formed": [], "not-serving": [1]}, server, "members,serving",
                              f"--http=127.0.0.1:{server.ports[2]}")
         self.assertEqual(report["unchecked"][0]["reason"], "the ensemble is not formed yet")

@@ -1,5 +1,5 @@
 # Fuzz targets for the decoders of external data, and for the state machine. With PANDO_FUZZ, each is
-# a program with libFuzzer (`make fuzz`). Otherwise each is a test that runs its corpus, which
+# a program with libFuzzer (`make sanitize/fuzz`). Otherwise each is a test that runs its corpus, which
 # includes the inputs of earlier findings.
 file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_fuzz.cc)
 include(fuzzed_code.cmake)

@@ -30,9 +30,9 @@ class Report(dict):
 class DoctorCase(TestCase):
     maxDiff = None
 
-    def ensemble(self, *flags, count=3):
+    def ensemble(self, *flags, **options):
         """Returns an ensemble that has not started yet."""
-        ensemble = Ensemble(self.folder, *flags, count=count)
+        ensemble = Ensemble(self.folder, *flags, **options)
         self.addCleanup(ensemble.close)
         return ensemble
 

@@ -219,17 +219,15 @@ class Ensemble:
         members = ",".join(f"{i}=127.0.0.1:{own[1]}" for i, own in ports.items())
         self.initial = f"--initial-cluster={members}"
         self.servers = {i: self.make(i, self.initial, ports=own) for i, own in ports.items()}
-        self.founders = list(self.servers.values())
-        for server in self.founders:
-            server.while_unready = self.bootstrap
+        self.founders = list(ports)
 
     def bootstrap(self):
         """Founds the ensemble if all founders wait for that, and it has never been founded."""
         if not self.awaits_bootstrap:
             return
-        answers = [server.http("/readyz") for server in self.founders]
+        answers = [self.servers[i].http("/readyz") for i in self.founders]
         if all("pando bootstrap" in text for _, text in answers):
-            first = self.founders[0]
+            first = self.servers[self.founders[0]]
             credential = first.data_dir / "admin.auth"
             first.pando("bootstrap", *self.client_flags,
                         *(["--auth-file", credential] if credential.exists() else []))
@@ -240,7 +238,9 @@ class Ensemble:
     def make(self, server_id, *flags, **options):
         """Returns another server, without starting it or adding it to `servers`."""
         options.setdefault("data_dir", self.folder / f"data-{server_id}")
-        return self.server_class(self.folder, *self.flags, *flags, server_id=server_id, **options)
+        server = self.server_class(self.folder, *self.flags, *flags, server_id=server_id, **options)
+        server.while_unready = self.bootstrap
+        return server
 
     def start(self):
         for server in self.servers.values():

@@ -29,9 +29,6 @@ backend watches
 backend others
 {others}
 """
-HIDE_ROOTS = """\
-  http-request del-header pando-root-bin
-  http-request set-path /pando.v1.Unknown/GetRoot if { path_end /GetRoot }"""
 NGINX_CONFIG = """\
 daemon off;
 master_process off;
@@ -78,12 +75,12 @@ class _Proxy:
 class HaProxy(_Proxy):
     """Sends Pipelines, watch streams and all other calls to the given endpoints, each in turn."""
 
-    def __init__(self, folder, *, pipelines, watches, others, hides_roots=False, preexec_fn=None):
+    def __init__(self, folder, *, pipelines, watches, others, preexec_fn=None):
         super().__init__()
         config = folder / f"haproxy-{self.port}.cfg"
         config.write_text(HAPROXY_CONFIG.format(
             port=self.port, pipelines=_backend(pipelines), watches=_backend(watches),
-            others=_backend(others), rules=HIDE_ROOTS if hides_roots else ""))
+            others=_backend(others), rules=""))
         self._run(["haproxy", "-db", "-f", config], preexec_fn)
 
 

@@ -1,1 +1,1 @@
-# `make kerberos-test` runs these tests, which need a KDC and a JDK.
+# `make compat/kerberos` runs these tests, which need a KDC and a JDK.

@@ -1,4 +1,4 @@
-"""What the tests of the client packages share. `make client-packages-test` runs them.
+"""What the tests of the client packages share. `make test-clients/install` runs them.
 
 Each installs a client as a user would, outside the checkout, and runs its README's quick start.
 """

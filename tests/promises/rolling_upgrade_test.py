@@ -1,6 +1,6 @@
 """Upgrades an ensemble from the programs of the last release, in RELEASE_BIN, to today's, one
 server at a time and under load, and rolls an upgrade back that is held.
-`make upgrade-test` runs it.
+`make test-upgrade` runs it.
 """
 
 import contextlib

@@ -1,5 +1,5 @@
 """The story's Java application on a server that `pando init` knows only by an address, whose
-reverse name is not in the certificate. `make package-test` runs this as root."""
+reverse name is not in the certificate. `make test-package` runs this as root."""
 
 import types
 

@@ -1,5 +1,5 @@
 """The story on Debian hosts with systemd and Debian's ZooKeeper. The host `a` is also the
-administrator's machine. `make package-test` runs this as root."""
+administrator's machine. `make test-package` runs this as root."""
 
 import pathlib
 import re

@@ -59,6 +59,7 @@ struct EntityTag {
   uint64_t cluster = 0;
   // The hash of the node's Stat, if the response is a view that shows the Stat.
   std::optional<uint64_t> stat_hash = {};
+  bool is_of_acl = false;  // `version` is that of the ACL, and not that of the data.
 };
 
 struct Response {

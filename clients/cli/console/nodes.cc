@@ -35,10 +35,16 @@ Response WithETag(const auto& node, Response response) {
   return response;
 }
 
-// `version` is that of the data or of the ACL, whichever the view shows beside the Stat.
-Response WithViewETag(const auto& node, int64_t version, Response response) {
-  response.tag = {version, node.stat().create_revision(), node.header().cluster_id(),
-                  base::Hash64(node.stat().SerializeAsString())};
+// These two are for the views that show the Stat beside the data, or beside the ACL.
+Response WithViewETag(const auto& node, Response response) {
+  response = WithETag(node, std::move(response));
+  response.tag->stat_hash = base::Hash64(node.stat().SerializeAsString());
+  return response;
+}
+Response WithAclETag(const auto& node, Response response) {
+  response = WithViewETag(node, std::move(response));
+  response.tag->version = node.stat().acl_version();
+  response.tag->is_of_acl = true;
   return response;
 }
 
@@ -142,7 +148,7 @@ Response GetData(const Exchange& exchange) {
 Response GetJson(const Exchange& exchange) {
   v1::GetResponse node;
   if (const Failure failure = ReadNode(exchange, &node)) return ErrorResponse(*failure);
-  return WithViewETag(node, node.stat().version(), JsonResponse(ToJson(node)));
+  return WithViewETag(node, JsonResponse(ToJson(node)));
 }
 
 Response GetChildren(const Exchange& exchange) {
@@ -166,7 +172,7 @@ Response GetAcl(const Exchange& exchange) {
   const Failure failure =
       exchange.shared.backend.Read(exchange.caller, &Tree::GetAcl, request, &acl);
   if (failure) return ErrorResponse(*failure);
-  return WithViewETag(acl, acl.stat().acl_version(), JsonResponse(ToJson(acl)));
+  return WithAclETag(acl, JsonResponse(ToJson(acl)));
 }
 
 Response GetHistory(const Exchange& exchange) {
@@ -235,7 +241,7 @@ Response PutAcl(const Exchange& exchange) {
   top.set_changed_count(top.changed_count() + change.batched);
   Json json = ToJson(top);
   if (change.operation.set_acl().recursive()) json["take_back"] = take_back;
-  return WithViewETag(top, top.stat().acl_version(), JsonResponse(json));
+  return WithAclETag(top, JsonResponse(json));
 }
 
 Response PostNode(const Exchange& exchange) {

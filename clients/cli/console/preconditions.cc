@@ -53,7 +53,9 @@ absl::Status ParseTags(const Fields& headers, const char* name,
 
 // The hashes of the Stat are compared only if both tags have one.
 bool NamesState(std::string_view tag, const EntityTag& current) {
-  std::string plain = TagText({current.version, current.create_revision, current.cluster});
+  EntityTag without_hash = current;
+  without_hash.stat_hash.reset();
+  std::string plain = TagText(without_hash);
   if (tag == plain) return true;
   plain.back() = '-';
   return current.stat_hash ? tag == TagText(current) : tag.starts_with(plain);
@@ -72,7 +74,8 @@ bool AnyTagMatches(const Preconditions::Tags& tags, std::optional<EntityTag> cur
 }  // namespace
 
 std::string TagText(const EntityTag& tag) {
-  return absl::StrCat("\"", tag.version, "-", tag.create_revision, "-", ClusterIdText(tag.cluster),
+  return absl::StrCat("\"", tag.version, tag.is_of_acl ? "a-" : "-", tag.create_revision, "-",
+                      ClusterIdText(tag.cluster),
                       tag.stat_hash ? absl::StrCat("-", absl::Hex(*tag.stat_hash)) : "", "\"");
 }
 

@@ -2,7 +2,8 @@
 //
 // A node's entity tag is "VERSION-CREATE_REVISION-CLUSTER_ID", and is never used twice. The version
 // starts again when the node is created anew, which changes the create revision. A restore takes
-// the version back, and changes the cluster id.
+// the version back, and changes the cluster id. The tag of an ACL has "a" after its version, so
+// that it never passes for that of the data.
 //
 // The views in JSON show the Stat, which also changes with the children. So their tags end with
 // "-STAT_HASH". A write ignores that part, because a new child is no conflict with it.

@@ -42,11 +42,15 @@ absl::Status ListSteps(CopyPlan* plan, Json* report) {
   return absl::OkStatus();
 }
 
-ServerError PartlyApplied(const CopyPlan& plan) {
+ServerError PartlyApplied(const CopyPlan& plan, uint64_t kept) {
+  const std::string left_out =
+      plan.counts.failed > 0
+          ? absl::StrCat(subtree::NodesText(plan.counts.failed), " failed",
+                         plan.failures.empty() ? "" : ", such as " + plan.failures.front())
+          : subtree::NodesText(kept) +
+                " could not be put back, because a client has written there since";
   return {.reason = "CONFLICT",
-          .message = absl::StrCat(
-              "only a part was written: ", subtree::NodesText(plan.counts.failed), " failed",
-              plan.failures.empty() ? "" : ", such as " + plan.failures.front()),
+          .message = "only a part was written: " + left_out,
           .metadata = {{"partly_applied", "true"}}};
 }
 
@@ -109,6 +113,7 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
   CopyPlan plan;
   Json report = Json::object();
   bool has_begun = false;
+  uint64_t kept = 0;  // These nodes were not put back.
   Failure failure =
       exchange.shared.backend.Run(exchange.caller, [&](Connection* connection) -> absl::Status {
         PANDO_RETURN_IF_ERROR(make(connection, options, &plan));
@@ -122,10 +127,14 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
                                                plan.failures.front());
         }
         has_begun = true;
-        return ApplyInSession(exchange, connection, &plan, &take_back);
+        PANDO_RETURN_IF_ERROR(ApplyInSession(exchange, connection, &plan, &take_back));
+        if (!plan.taken_back) return absl::OkStatus();
+        const absl::StatusOr<uint64_t> counted = CountKeptNodes(connection, plan);
+        kept = counted.value_or(0);
+        return counted.status();
       });
-  if (!failure && !dry_run && !options.Accepts(Risk::kPartial) && plan.counts.failed > 0)
-    failure = PartlyApplied(plan);
+  if (!failure && !dry_run && !options.Accepts(Risk::kPartial) && plan.counts.failed + kept > 0)
+    failure = PartlyApplied(plan, kept);
   if (failure) {
     if (!has_begun) failure->metadata.erase("maybe_applied");
     if (!plan.warnings.empty()) failure->metadata["warnings"] = absl::StrJoin(plan.warnings, "\n");

@@ -45,8 +45,11 @@ Failure ResolveCondition(const Exchange& exchange, WriteCondition* condition) {
     return condition->absent ? Failure() : failure;
   }
   const v1::Stat& stat = node.stat();
-  const EntityTag tag{exchange.Flag("acl") ? stat.acl_version() : stat.version(),
-                      stat.create_revision(), node.header().cluster_id()};
+  const bool is_of_acl = exchange.Flag("acl");
+  const EntityTag tag{.version = is_of_acl ? stat.acl_version() : stat.version(),
+                      .create_revision = stat.create_revision(),
+                      .cluster = node.header().cluster_id(),
+                      .is_of_acl = is_of_acl};
   *condition = {.exists = true, .version = tag.version, .create_revision = tag.create_revision};
   if (wanted.IfMatchHolds(true, tag) && wanted.IfNoneMatchHolds(true, tag)) return std::nullopt;
   return ServerError{

@@ -2,7 +2,7 @@ package scenarios
 
 import "testing"
 
-// TestShort injects the most likely faults into one ensemble. `make test-go` runs it.
+// TestShort injects the most likely faults into one ensemble. `make test-long/go` runs it.
 func TestShort(t *testing.T) {
 	underLoad(t, 3, func(r *run) { r.must(r.Start()) }, func(r *run) {
 		r.killLeader(1)

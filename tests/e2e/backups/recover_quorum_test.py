@@ -64,8 +64,6 @@ class LostMajority(RecoveryCase):
         ensemble = self.filled(self.ensemble())
         first, second, survivor = ensemble.servers.values()
         old = ensemble.status()["cluster_id"]
-        for server in (first, second):
-            server.flags.append(f"--cluster-id={old}")
         client = zookeeper_client.Client(survivor)
         self.addCleanup(client.close)
         client.connect()
@@ -157,7 +155,7 @@ class LostMajority(RecoveryCase):
         self.assert_whole(ensemble)
 
     def test_a_survivor_that_has_joined_and_kept_damaged_files_goes_on(self):
-        ensemble = self.filled(self.ensemble(count=2))
+        ensemble = self.filled(self.ensemble(count=2, with_id=False))
         first, second = ensemble.servers.values()
         survivor = ensemble.make(3, f"--join=127.0.0.1:{first.ports[1]}", "--join-as=voter")
         ensemble.servers[3] = survivor.start()

@@ -22,10 +22,8 @@ def wipe(*servers):
 class Restore(DoctorCase):
     def setUp(self):
         super().setUp()
-        self.three = self.ensemble()
+        self.three = self.ensemble(ID)
         self.servers = list(self.three.servers.values())
-        for server in self.servers:
-            server.flags.append(ID)
         self.spawn(*self.servers)
         self.pando("bootstrap", "--timeout=60s")
         self.pando("create", "/state", "saved")
@@ -181,7 +179,7 @@ class Restore(DoctorCase):
 
     def test_empty_servers_are_restored_after_a_founder_was_replaced(self):
         first, second, third = self.servers
-        later = self.three.make(4, f"--join=127.0.0.1:{first.ports[1]}", "--join-as=voter", ID)
+        later = self.three.make(4, f"--join=127.0.0.1:{first.ports[1]}", "--join-as=voter")
         self.three.servers[4] = later.start()
         self.pando("member", "rm", 3)
         wipe(first, second, third, later)

@@ -59,7 +59,7 @@ class FromDataDir(SaveTest):
 
         # Every address of the new ensemble is different.
         (self.folder / "new").mkdir()
-        new = harness.Ensemble(self.folder / "new")
+        new = harness.Ensemble(self.folder / "new", with_id=False)
         self.addCleanup(new.close)
         for server in new.servers.values():
             server.pando("snapshot", "restore", self.folder / "backup", "--id", server.id,

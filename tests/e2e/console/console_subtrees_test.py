@@ -44,6 +44,15 @@ class Subtrees(harness.TestCase):
         self.assertEqual(self.get(NODES + "/app?children&with_data")["entries"],
                          [{"name": "a", "data": "good"}])
 
+    def test_an_undo_that_must_keep_a_newer_node_is_no_success(self):
+        for name in "ab":
+            self.put(f"/taken/{name}", "old")
+        self.ok("DELETE", NODES + "/taken?recursive")
+        self.put("/taken/b", "newer")
+        self.assertEqual(self.call("POST", "/v1/undo/taken?deletion=0").refusal, (409, "CONFLICT"))
+        self.assertEqual(self.get(NODES + "/taken?children&with_data")["entries"],
+                         [{"name": "a", "data": "old"}, {"name": "b", "data": "newer"}])
+
     @harness.smoke
     def test_a_large_deletion_goes_in_batches_and_comes_back(self):
         for i in range(5):

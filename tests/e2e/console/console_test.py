@@ -74,11 +74,14 @@ class Api(harness.TestCase):
                             ("PUT", node + "?acl", {"acl": ["world:anyone:cdrwa"]})]:
                 self.call("DELETE", node)
                 etag = self.ok("PUT", node, "a").headers["ETag"]
+                if request[1].endswith("?acl"):
+                    etag = self.ok("GET", request[1]).headers["ETag"]
                 # In the table, "0" stands for the node's ETag.
                 headers = {name: tags.replace('"0"', etag) for name, tags in given.items()
                            if tags is not None}
                 statuses.append(self.call(*request, headers=headers).status)
             self.assertEqual(statuses, [read] * 2 + [written] * 3, given)
+        etag = self.ok("GET", node).headers["ETag"]
         same = {"If-None-Match": etag}
         self.assertEqual(self.call("GET", node, headers=same).headers["ETag"], etag)
         self.assertEqual(self.call("PUT", node + "/child", headers=same).status, 201)
@@ -114,6 +117,16 @@ class Api(harness.TestCase):
         self.assertEqual(self.call("GET", node + "?json", headers=first).status, 412)
         self.ok("PUT", node, "b", first)
         self.assertEqual(self.call("PUT", node, "c", first).status, 412)
+
+    def test_the_etags_of_the_data_and_of_the_acl_do_not_pass_for_each_other(self):
+        node = NODES + "/both"
+        self.ok("PUT", node, "a")
+        of_data, of_acl = ({"If-Match": self.ok("GET", node + view).headers["ETag"]}
+                           for view in ("?json", "?acl"))
+        acl = {"acl": ["world:anyone:cdrwa"]}
+        self.assertEqual(self.call("PUT", node, "b", of_acl).status, 412)
+        self.assertEqual(self.call("PUT", node + "?acl", acl, of_data).status, 412)
+        self.ok("PUT", node + "?acl", acl, of_acl)
 
     def test_a_name_may_have_any_characters(self):
         name = "a b+c%d?e#f&<é>\"'"

@@ -32,7 +32,7 @@ class Formation(harness.TestCase):
     def test_ready_servers_have_formed_the_ensemble(self):
         """A server must not report that it is ready before it serves."""
         for turn in range(4):
-            ensemble = harness.Ensemble(self.folder / f"{turn}", count=2)
+            ensemble = harness.Ensemble(self.folder / f"{turn}", count=2, with_id=False)
             ensemble.folder.mkdir()
             self.addCleanup(ensemble.close)
             for server in ensemble.servers.values():

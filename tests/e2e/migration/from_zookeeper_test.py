@@ -100,7 +100,8 @@ class Snapshot(Case):
     def test_clients_keep_their_locks_and_watches_in_an_ensemble(self):
         self.unpack("3.9.5")
         self.convert("--keep-sessions")
-        ensemble = self.enterContext(contextlib.closing(harness.Ensemble(self.folder, SUPER)))
+        ensemble = harness.Ensemble(self.folder, SUPER, with_id=False)
+        self.addCleanup(ensemble.close)
         for server in ensemble.servers.values():
             self.assertRegex(self.restore(server), r"kept \d+ sessions")
         ensemble.start()

@@ -12,7 +12,7 @@ ID = "feed000000000002"
 class Founding(harness.TestCase):
     def ensemble(self, *flags, name="servers"):
         (self.folder / name).mkdir()
-        ensemble = harness.Ensemble(self.folder / name, *flags)
+        ensemble = harness.Ensemble(self.folder / name, *flags, with_id=False)
         self.addCleanup(ensemble.close)
         return ensemble
 

@@ -27,7 +27,7 @@ class Site(careless.Site):
     """Three hosts, and what can be done to them. A step with two verbs does what applies now."""
 
     def __init__(self, test, folder, has_partitions):
-        self.ensemble = harness.Ensemble(folder)
+        self.ensemble = harness.Ensemble(folder, with_id=False)
         test.addCleanup(self.ensemble.close)
         super().__init__(test, list(self.ensemble.servers.values()))
         # The proxies that make partitions slow the servers down, so only some runs have them.

@@ -59,7 +59,7 @@ class Flags(harness.TestCase):
         environment = {**harness.clean_environment(), "PANDO_SUPERDIGEST": "secret"}
         server.spawn(env=environment, stdin=subprocess.PIPE)
         with server.process.stdin as pipe:
-            pipe.write("admin-identity = ip:10.0.0.1; ip:10.0.0.2\r\n".encode("utf-16"))
+            pipe.write("admin-identity = ip:10.0.0.1; ip:10.0.0.2\r\n".encode("utf-8-sig"))
         server.wait_ready()
         self.assertIn("PERMISSION_DENIED", server.pando("status", check=False).stderr)
         self.assertRegex(server.log(), "WARN.*PANDO_SUPERDIGEST.*did you mean PANDO_SUPER_DIGEST")

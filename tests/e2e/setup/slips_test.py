@@ -12,7 +12,7 @@ WRONG_DATA = 65
 class Slips(harness.TestCase):
     def setUp(self):
         super().setUp()
-        self.ensemble = harness.Ensemble(self.folder)
+        self.ensemble = harness.Ensemble(self.folder, with_id=False)
         self.addCleanup(self.ensemble.close)
 
     def await_log(self, server, words):

@@ -94,7 +94,7 @@ class Case(harness.TestCase):
         self.certs = Certs(self.folder / "certs", clients=("client", "alice"))
 
     def ensemble(self, *states, flags=()):
-        ensemble = Ensemble(self.folder, *flags, count=len(states))
+        ensemble = Ensemble(self.folder, *flags, count=len(states), with_id=False)
         self.addCleanup(ensemble.close)
         for server, state in zip(ensemble.servers.values(), states, strict=True):
             server.certs = self.certs
