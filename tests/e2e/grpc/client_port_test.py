@@ -230,7 +230,7 @@ class WithoutMajority(ClientPortTest):
         other.kill()
         self.assert_unavailable(calls)
         self.assertEqual(self.health(server), not_serving)
-        self.assertEqual(server.pando("get", "/a").stdout.strip(), "value")
+        self.assertEqual(server.pando("--stale", "get", "/a").stdout.strip(), "value")
         self.assertIn(other.endpoint, server.pando("status", check=False).stdout)
         self.assertIn(other.endpoint, server.pando("member", "ls").stdout)
         server.pando("snapshot", "save", "--local", self.folder / "backup")

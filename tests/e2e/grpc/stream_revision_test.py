@@ -78,14 +78,17 @@ class StreamRevision(harness.TestCase):
         self.writer.ask("TreeService/Create", path=WATCHED, create_parents=True)
 
     def watch(self, caller):
-        watch = self.enterContext(caller.start("TreeService/Watch", targets=[
+        self.stream = self.enterContext(caller.start("TreeService/Watch", targets=[
             {"path": WATCHED, "kind": "WATCH_KIND_NODE"}]))
-        watch.call.open_window()
-        self.assertIsNotNone(watch.read())
+        self.stream.call.open_window()
+        self.assertIsNotNone(self.stream.read())
         return caller
 
     def make_event(self):
-        return self.writer.ask("TreeService/Set", path=WATCHED)["header"]["revision"]
+        revision = self.writer.ask("TreeService/Set", path=WATCHED)["header"]["revision"]
+        # Reading answers the server's pings, without which it would close the watch's connection.
+        self.stream.read()
+        return revision
 
     def test_every_rpc_has_a_row(self):
         self.assertCountEqual([*REQUESTS, *EXEMPT, *LIKE_ANOTHER, "HoldService/Hold"], api.RPCS)
