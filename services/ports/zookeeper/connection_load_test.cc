@@ -98,7 +98,6 @@ TEST_F(LoadedConnection, ConfirmsAResumedSessionBeforeItSaysSo) {
   Handshake(kSession);
   Answer(model::Reply(), 9);
   AnswerSession(10);
-  Answer({.result = model::NamesResult()}, 10);
   EXPECT_FALSE(connection_.MayWrite(now_));
   Renew();
   EXPECT_TRUE(connection_.MayWrite(now_));

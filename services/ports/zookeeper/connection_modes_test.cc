@@ -135,7 +135,7 @@ TEST_F(KeeperExtensions, AreSupported) {
   jute::Reader results(frames[3].record);
   EXPECT_EQ(results.Part().error, ErrorCode::kNodeExists);
   EXPECT_EQ(frames[4].zxid, 24);
-  EXPECT_EQ(frames[4].record.substr(0, 6), std::string("\0\0\0\2\xfc\xa0", 6));
+  EXPECT_EQ(frames[4].record.substr(0, 6), std::string("\0\0\0\2\xfe\xe0", 6));
 }
 
 TEST_F(KeeperExtensions, AMultiReadIsOneQueryAndSetsWatches) {

@@ -82,7 +82,6 @@ TEST_F(ConnectionTest, ResumesASessionWithItsPassword) {
   EXPECT_EQ(asked_.front().token_hash, acl::Sha256(std::string(16, 'p')));
   EXPECT_EQ(std::get<model::Command>(asked_.front().body).session, model::SessionId(kSession));
   AnswerSession(21);
-  Answer({.result = model::NamesResult()}, 21);
   EXPECT_EQ(attached_, 1);
   // Later commands belong to this attachment.
   Send(1, jute::Delete{"/a", -1});
