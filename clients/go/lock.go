@@ -171,7 +171,7 @@ func (l *Lock) awaitLoss(found func()) error {
 	}
 }
 
-// awaitDeletion returns when the node is deleted or its watch fails, with the error that says which.
+// awaitDeletion returns when the node is deleted or its watch fails, and its error says which.
 func (l *Lock) awaitDeletion(ctx context.Context, found func()) error {
 	watch, err := l.claim.session.watch(ctx, &pandov1.WatchRequest{SendInitial: true,
 		Targets: []*pandov1.WatchTarget{

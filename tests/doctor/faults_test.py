@@ -1,5 +1,6 @@
-"""Causes the findings of `pando doctor` that take long or need root. `make test-long/doctor` runs it.
+"""Causes the findings of `pando doctor` that take long or need root.
 
+`make test-long/doctor` runs it.
 It runs in a network namespace and a mount namespace of its own, so that its addresses and file
 systems reach nothing else.
 """

@@ -150,8 +150,8 @@ void LockClient::TryLock() {
     stranded_attempt_ = std::make_shared<LockCall>(context_, server, claim_, [](const auto&) {});
     return stranded_attempt_->MarkReleased();
   }
-  // Only a stranded attempt of a claim is late. Unless its release is recorded, a late attempt would
-  // get a place that nobody gives up again.
+  // Only a stranded attempt of a claim is late. Unless its release is recorded, a late attempt
+  // would get a place that nobody gives up again.
   context_->schedule->After(
       habits_.uses_claims ? base::Duration(0) : on_its_way,
       [context = context_, server, claim = claim_, on_done, timeout, wait,

@@ -11,6 +11,7 @@ use tonic::transport::ClientTlsConfig;
 use x509_cert::der::{AnyRef, Decode};
 
 use crate::pem::{clean, tls_from_pem};
+use crate::text::{decode, trimmed_lines};
 use crate::{Error, Result};
 
 /// The same limit as that of `pando --auth-file`.
@@ -69,16 +70,6 @@ pub(crate) fn in_file(path: &Path, why: &str) -> Error {
     Error::invalid(format!("{}: {why}", path.display()))
 }
 
-/// Returns all lines of a file, without the blanks around each.
-pub(crate) fn trimmed_lines(text: &str) -> Vec<String> {
-    let text = text.replace("\r\n", "\n");
-    text.split(['\r', '\n']).map(|line| trim_blanks(line).into()).collect()
-}
-
-pub(crate) fn trim_blanks(text: &str) -> &str {
-    text.trim_matches(|one: char| one.is_whitespace() || matches!(one, '\u{200b}' | '\u{feff}'))
-}
-
 fn parse_identities(text: &str) -> std::result::Result<Vec<String>, String> {
     let mut identities = Vec::new();
     for (number, line) in (1..).zip(trimmed_lines(text)) {
@@ -104,13 +95,6 @@ pub(crate) fn check_identity(line: &str) -> std::result::Result<(), &'static str
         _ => Err("a credential has the form SCHEME:CREDENTIAL, without quotes, like \
                   digest:user:password"),
     }
-}
-
-/// Returns the text of a file. A byte order mark stays, and counts as a blank.
-pub(crate) fn decode(bytes: &[u8]) -> std::result::Result<&str, &'static str> {
-    // UTF-16 without a byte order mark is valid UTF-8, in which every other byte is null.
-    let text = str::from_utf8(bytes).ok().filter(|text| !text.contains('\0'));
-    text.ok_or("the file must be UTF-8; save it as UTF-8")
 }
 
 #[cfg(test)]

@@ -45,6 +45,7 @@ mod succession;
 mod successors;
 mod target;
 pub mod testing;
+mod text;
 mod transaction;
 mod watch;
 mod watches;

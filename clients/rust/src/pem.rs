@@ -1,6 +1,6 @@
 use tonic::transport::{Certificate, ClientTlsConfig, Endpoint, Identity};
 
-use crate::credential_files::{decode, trimmed_lines};
+use crate::text::{decode, trimmed_lines};
 use crate::{Error, Result};
 
 /// Returns a configuration for [`crate::Options::tls`] from the contents of PEM files, which may

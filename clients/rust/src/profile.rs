@@ -7,10 +7,10 @@ use std::path::Path;
 use tonic::transport::ClientTlsConfig;
 
 use crate::credential_files::{
-    PEM_BYTES_MAX, check_identity, has_intact_certificate, in_file, read, trim_blanks,
-    trimmed_lines,
+    PEM_BYTES_MAX, check_identity, has_intact_certificate, in_file, read,
 };
 use crate::pem::tls_with_roots;
+use crate::text::{trim_blanks, trimmed_lines};
 use crate::{Error, Options, Result};
 
 const BYTES_MAX: usize = 1 << 20;
