@@ -32,7 +32,9 @@ def test_calls_block_only_their_greenlet(
     ensemble: Ensemble, connect: Connect, root: str, library: str, when: str
 ) -> None:
     done = run(PROGRAM, library, when, ensemble.endpoint(ensemble.leader()), root)
-    assert (done.returncode, done.stdout, done.stderr) == (0, "done\n", ""), done.stderr
+    # The greenlets share a session, so one that waits long for the lock gets this warning.
+    said = [line for line in done.stderr.splitlines() if "a call still waits for" not in line]
+    assert (done.returncode, done.stdout, said) == (0, "done\n", []), done.stderr
     assert not connect().exists(f"{root}/until-exit", linearizable=True)
 
 

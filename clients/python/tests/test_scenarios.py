@@ -292,7 +292,7 @@ def test_event_before_data(connect: Connect, root: str) -> None:
     writer, reader = connect(), connect()
     writer.create(f"{root}/busy")
     watches = [
-        reader.watch(pando.watch_node(root), pando.watch_children("/")),
+        reader.watch(pando.watch_node(root), pando.watch_children(f"{root}/busy")),
         reader.watch(pando.watch_node(f"{root}/busy")),
         reader.watch(pando.watch_children(root)),
     ]
