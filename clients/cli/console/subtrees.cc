@@ -128,7 +128,6 @@ Response RunPlan(const Exchange& exchange, const MakePlan& make) {
         }
         has_begun = true;
         PANDO_RETURN_IF_ERROR(ApplyInSession(exchange, connection, &plan, &take_back));
-        if (!plan.taken_back) return absl::OkStatus();
         const absl::StatusOr<uint64_t> counted = CountKeptNodes(connection, plan);
         kept = counted.value_or(0);
         return counted.status();

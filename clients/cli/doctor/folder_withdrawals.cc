@@ -10,6 +10,7 @@
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/ensemble/survey.h"
 #include "cli/setup/ensemble_folder.h"
 #include "cli/setup/withdrawal_file.h"
 #include "cli/subtree/reads.h"
