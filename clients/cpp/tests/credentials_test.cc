@@ -430,13 +430,15 @@ TEST(IdentitiesFromFile, ReadsFilesAsEditorsSaveThem) {
 
 TEST(IdentitiesFromFile, NamesTheLineButNotThePassword) {
   ScratchFolder folder;
-  for (const std::string line :
-       {"secret", ":secret", "\"digest:a:secret\"", "digest:a:secret\xe9", "digest:a:\tsecret"}) {
+  for (const std::string line : {"secret", ":secret", "\"digest:a:secret\"", "digest:a:\tsecret"}) {
     const std::string file = folder.Write("auth", "# The shop.\r\n\r\n" + line);
     const std::string message(IdentitiesFromFile(file)().status().message());
     EXPECT_THAT(message, testing::StartsWith(file + ": line 3: "));
     EXPECT_THAT(message, testing::Not(HasSubstr("secret")));
   }
+  const auto latin1 = IdentitiesFromFile(folder.Write("auth", "digest:a:secret\xe9"))();
+  EXPECT_THAT(std::string(latin1.status().message()),
+              testing::EndsWith("/auth: the file must be UTF-8; save it as UTF-8"));
   EXPECT_THAT(IdentitiesFromFile(folder.Write("auth", "# Nothing.\n"))(),
               FailedWith(Reason::kInvalidArgument));
   EXPECT_THAT(IdentitiesFromFile(folder.Write("auth", "a:" + std::string(4 << 20, 'b')))(),
