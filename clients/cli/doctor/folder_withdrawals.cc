@@ -9,6 +9,7 @@
 #include "acl/withdrawal.h"
 #include "base/status.h"
 #include "base/text.h"
+#include "cli/ensemble/comparison.h"
 #include "cli/ensemble/ensemble_status.h"
 #include "cli/ensemble/survey.h"
 #include "cli/setup/ensemble_folder.h"
