@@ -15,7 +15,8 @@ JOB = ["sh", "-c", 'echo "$PANDO_FENCING_TOKEN $PANDO_OWNERSHIP_PATH"; cat; true
 REASONS_BY_STATUS = {1: "REFUSED", 69: "NO_SERVER", 75: "TIMEOUT"}
 # These errors are the CLI's own, and name no reason.
 REASONS_BY_PHRASE = {"the lock or leadership is lost": "SESSION_EXPIRED",
-                     "a compare is false": "COMPARE_FAILED"}
+                     "a compare is false": "COMPARE_FAILED",
+                     "a proxy may lack a route for it": "NO_SERVER"}
 
 
 class Failure(Exception):
