@@ -8,9 +8,10 @@ pando_merge_units(pando_migration
 pando_merge_units(pando_net pando_takeover)
 
 # tests/mutants replaces the modules of these two units, so it must compile every one of them.
-pando_merge_units(pando_machine pando_session pando_admission pando_watch)
+pando_merge_units(pando_machine pando_session pando_admission)
 pando_merge_units(pando_replica pando_raft pando_lifecycle pando_wal)
 
 pando_merge_units(pando_store pando_tree pando_io pando_history pando_protocol pando_posix pando_frontend pando_sasl)
 pando_merge_units(pando_zookeeper pando_admin)
-pando_merge_units(pando_api pando_transport pando_peer)
+
+# pando_watch and pando_api keep their own units. In larger ones, sending an event to many watches costs more.
