@@ -99,8 +99,7 @@ pub(crate) fn check_identity(line: &str) -> std::result::Result<(), &'static str
 
 #[cfg(test)]
 mod tests {
-    use super::{parse_identities, read_identities, read_tls};
-    use crate::profile::Profile;
+    use super::parse_identities;
 
     #[test]
     fn identities_read_the_same_however_an_editor_saves_them() {
@@ -108,26 +107,6 @@ mod tests {
         let windows = format!("\u{feff}{}\r\n", text.replace('\n', "\r\n"));
         for saved in [text, &text.replace('\n', "\r"), &windows] {
             assert_eq!(parse_identities(saved).unwrap(), ["digest:ann:a b#c,", "digest:bob:grün"]);
-        }
-    }
-
-    #[test]
-    fn files_must_be_utf8() {
-        let path = std::env::temp_dir().join(format!("pando-encoding-{}", std::process::id()));
-        let wide = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        for bytes in
-            [wide("digest:a:b"), wide("\u{feff}digest:a:b"), b"# gr\xfcn\ndigest:a:b".to_vec()]
-        {
-            std::fs::write(&path, bytes).unwrap();
-            let errors = [
-                read_identities(&path).err(),
-                read_tls(&path, None).err(),
-                Profile::read(&path).err(),
-            ];
-            std::fs::remove_file(&path).unwrap();
-            for error in errors.map(|error| error.expect("it was read").message) {
-                assert!(error.starts_with(&format!("{}: the file must be UTF-8", path.display())));
-            }
         }
     }
 

@@ -181,3 +181,29 @@ fn is_word(text: &str, signs: &str) -> bool {
 fn demand(condition: bool, otherwise: &str) -> Checked {
     condition.then_some(()).ok_or_else(|| otherwise.into())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Profile;
+    use crate::credential_files::{read_identities, read_tls};
+
+    #[test]
+    fn files_must_be_utf8() {
+        let path = std::env::temp_dir().join(format!("pando-encoding-{}", std::process::id()));
+        let wide = |text: &str| text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for bytes in
+            [wide("digest:a:b"), wide("\u{feff}digest:a:b"), b"# gr\xfcn\ndigest:a:b".to_vec()]
+        {
+            std::fs::write(&path, bytes).unwrap();
+            let errors = [
+                read_identities(&path).err(),
+                read_tls(&path, None).err(),
+                Profile::read(&path).err(),
+            ];
+            std::fs::remove_file(&path).unwrap();
+            for error in errors.map(|error| error.expect("it was read").message) {
+                assert!(error.starts_with(&format!("{}: the file must be UTF-8", path.display())));
+            }
+        }
+    }
+}
