@@ -149,7 +149,10 @@ Rivalry JudgeRival(const EnsembleSummary& own, const OwnFacts& facts,
   if (!other.has_leader || !facts.is_member || Prevails(own, other, shared)) return Rivalry::kGoOn;
   // A successor to which no client has written has only the data of its source. If the command that
   // made the other ensemble has given up that data, this server can yield without losing a write.
-  const bool is_given_up = shared && !facts.last_write &&
+  // A server that has stopped for its own predecessor was exposed as a copy. It must not yield,
+  // because it would join as the member whose directory it was copied from.
+  const bool is_exposed_copy = shared && own.lineage.stopped_for == shared->own->cluster;
+  const bool is_given_up = shared && !is_exposed_copy && !facts.last_write &&
                            shared->own->source != shared->other->source &&
                            HasStorage(shared->other->members, shared->own->source) &&
                            shared->own->source_end <= shared->other->given_up;

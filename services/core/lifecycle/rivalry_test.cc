@@ -182,6 +182,13 @@ TEST_F(RivalryTest, OfTwoSuccessorsTheSmallerOneYieldsOnlyWithoutWrites) {
   EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, repeated), kGoOn);
 }
 
+TEST_F(RivalryTest, AnExposedCopyDoesNotJoinALaterSuccessorOfItsOriginal) {
+  successor_.lineage.stopped_for = kOld;
+  model::EnsembleSummary later = SuccessorOf(2, 2);
+  later.voters = 2;
+  EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, later), kStop);
+}
+
 TEST_F(RivalryTest, OfAnyTwoEnsemblesThatHaveNotReplacedEachOtherExactlyOneGoesOn) {
   base::Rng rng(1);
   const auto draw = [&] {
