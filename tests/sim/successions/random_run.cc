@@ -212,8 +212,10 @@ void RandomRun::LoseMajority() {
   if (rng_.Chance(500)) world_.WriteAt(survivor);
   if (rng_.Chance(500) && world_.Serves(survivor)) KeepVolume(survivor);
   // Keep the other members if the survivor is an empty server at a new address. It has no record of
-  // them and they do not know its address, so the two ensembles could never meet.
+  // them and they do not know its address, so the two ensembles could never meet. For the same
+  // reason, such a survivor does not move once it has removed them.
   if (rng_.Chance(700) || how == 1 || (survivor == moved_host_ && !has_data)) return;
+  if (!has_data && moved_host_ == 0) moved_host_ = survivor;
   world_.RemoveMember(survivor, After(survivor));
   world_.RemoveMember(survivor, After(After(survivor)));
 }
