@@ -32,7 +32,11 @@ class Choice(unittest.TestCase):
             self.assertEqual(in_every_turn(f"clients/{name.split('/')[1]}/README.md"), {name})
         self.assertEqual(in_every_turn("protos/pando/v1/tree.proto"), PACKAGES)
         self.assertIn("test-deploy/chart", in_every_turn("helm/pando/values.yaml"))
-        self.assertIn("storage", in_every_turn("services/storage/wal/format.h"))
+        for path, subject in (("services/storage/wal/format.h", "storage"),
+                              ("services/ports/grpc/api/call.h", "grpc"),
+                              ("clients/cli/copy/undo.cc", "subtrees"),
+                              ("clients/cli/process/keeper.cc", "locks")):
+            self.assertIn(subject, in_every_turn(path, "protos/pando/v1/tree.proto"))
 
     def test_an_unknown_path_gets_the_required_jobs_and_no_more(self) -> None:
         for turn in TURNS:

@@ -13,6 +13,7 @@ jobs:
       matrix:
         part:
           - test-clients/install
+          - test-upgrade/programs
           - test-deploy/alerts
           - test-package/hosts
           - test-package/image
