@@ -239,7 +239,8 @@ class OneServer(DoctorCase):
         compared = json.loads(self.server().start().http("/diagnostics")[1])["settings"]
         page = (harness.ROOT / "docs/configuration.md").read_text()
         flags = set(re.findall(r"^\| `--([\w-]+)` \| `PANDO_", page, re.MULTILINE))
-        self.assertEqual(compared.keys() - flags, set())
+        only_for_tests = {"snapshot-interval", "store-interval", "wal-segment-bytes"}
+        self.assertEqual(compared.keys() - flags, only_for_tests)
         own = (r"id|data-dir|(listen|advertise|log)-\w+|initial-cluster|join(-as)?|.*-key|"
                r"peer-tls-ca|sasl-(section|principal)|.*-(key|ca)-password|from-zookeeper|"
                r"accept-differences|zookeeper-release|cluster-id|machine|zone")

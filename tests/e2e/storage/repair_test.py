@@ -566,6 +566,7 @@ class PutBack(RepairTest):
         self.stop_all()
         for server in self.servers:
             server.data_dir.rename(self.folder / f"old-{server.id}")
+            server.flags = [flag for flag in server.flags if "--cluster-id" not in flag]
             server.spawn()
         for server in self.servers:
             server.wait_ready()
