@@ -48,6 +48,13 @@ class LargeDeletions(SubtreeCase):
                 self.fill()
                 self.assert_needs_no_undo(*words, input=self.dump)
 
+    def test_paths_that_are_too_large_only_together(self):
+        for flags in (), ("-r",):
+            with self.subTest(flags=flags):
+                self.fill()
+                self.assert_needs_no_undo(
+                    "rm", *flags, *(f"{self.large}/{index}" for index in range(BEYOND_THE_LOG)))
+
     def test_a_transaction(self):
         self.fill()
         self.assert_needs_no_undo("txn", "-", input="".join(

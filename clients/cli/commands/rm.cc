@@ -9,6 +9,7 @@
 #include "cli/copy/consent.h"
 #include "cli/copy/recursive_plan.h"
 #include "cli/copy/report.h"
+#include "cli/copy/undo_limit.h"
 #include "cli/process/exit_code.h"
 #include "model/path.h"
 
@@ -81,6 +82,8 @@ absl::Status Rm(const Globals& globals, RmOptions options) {
     PANDO_RETURN_IF_ERROR(RemoveTrailingSlash(options.recursive && !options.force, &path));
   if (options.paths.size() > 1) PANDO_RETURN_IF_ERROR(CheckSeveralPaths(options));
   Connection connection = globals.Connect();
+  if (options.paths.size() > 1 && options.on_loss == subtree::OnLoss::kRefuse)
+    PANDO_RETURN_IF_ERROR(CheckDeletionsCanBeUndone(&connection, options.paths, options.recursive));
   absl::Status last_failure;
   for (const std::string& path : options.paths) {
     const absl::Status removed = DeleteOnePath(globals, &connection, path, options);

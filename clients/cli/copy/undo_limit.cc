@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/status.h"
@@ -65,10 +66,12 @@ absl::StatusOr<SizesByPath> FetchChangedSizes(Connection* connection, const Bran
 // Returns what a recursive change takes of the change log, or an error if that change alone could
 // not be undone. A change that the servers would refuse takes nothing.
 absl::StatusOr<uint64_t> MeasureRecursiveChange(Connection* connection,
-                                                const v1::TransactOperation& operation) {
+                                                const v1::TransactOperation& operation,
+                                                bool is_atomic = true) {
   CopyPlan plan;
-  absl::Status planned = PlanRecursiveChange(connection, {.operation = operation},
-                                             {.show_progress = true, .atomic_only = true}, &plan);
+  absl::Status planned =
+      PlanRecursiveChange(connection, {.operation = operation},
+                          {.show_progress = true, .atomic_only = is_atomic}, &plan);
   if (!planned.ok()) {
     if (connection->refusal().reason.empty()) return planned;
     return 0;
@@ -119,6 +122,28 @@ absl::Status CheckCanBeUndone(Connection* connection, const std::string& path,
 absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest& request) {
   PANDO_RETURN_IF_ERROR(CheckBranchCanBeUndone(connection, request.then_operations()));
   return CheckBranchCanBeUndone(connection, request.else_operations());
+}
+
+absl::Status CheckDeletionsCanBeUndone(Connection* connection,
+                                       const std::vector<std::string>& paths, bool recursive) {
+  Branch deletions;
+  for (const std::string& path : std::set(paths.begin(), paths.end())) {
+    v1::DeleteRequest& deletion = *deletions.Add()->mutable_delete_();
+    deletion.set_path(path);
+    deletion.set_recursive(recursive);
+  }
+  const absl::StatusOr<SizesByPath> sizes = FetchChangedSizes(connection, deletions);
+  if (!sizes.ok()) return sizes.status();
+  uint64_t logged_bytes = 0;
+  for (const v1::TransactOperation& deletion : deletions) {
+    const std::string& path = deletion.delete_().path();
+    const absl::StatusOr<uint64_t> bytes =
+        recursive ? MeasureRecursiveChange(connection, deletion, /*is_atomic=*/false)
+                  : sizes->at(path) + path.size() + subtree::kLoggedChangeBytes;
+    if (!bytes.ok()) return bytes.status();
+    logged_bytes += *bytes;
+  }
+  return CheckCanBeUndone(connection, paths.back(), logged_bytes);
 }
 
 bool MayExceedHistory(const v1::TransactRequest& request) {

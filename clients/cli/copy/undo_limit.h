@@ -1,10 +1,11 @@
 // The check of writes that have no CopyPlan: they must not destroy more than `pando undo` can bring
-// back. Both functions return FAILED_PRECONDITION if they would, and advise --no-undo.
+// back. The checks return FAILED_PRECONDITION if they would, and advise --no-undo.
 #ifndef PANDO_CLIENTS_CLI_COPY_UNDO_LIMIT_H_
 #define PANDO_CLIENTS_CLI_COPY_UNDO_LIMIT_H_
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "absl/status/status.h"
 #include "cli/connection/connection.h"
@@ -17,6 +18,10 @@ absl::Status CheckCanBeUndone(Connection* connection, const std::string& path,
 
 // Checks both branches of a transaction. It reads the size of each node that they change.
 absl::Status CheckCanBeUndone(Connection* connection, const v1::TransactRequest& request);
+
+// Checks the deletions of `paths` together. Each goes in requests of its own.
+absl::Status CheckDeletionsCanBeUndone(Connection* connection,
+                                       const std::vector<std::string>& paths, bool recursive);
 
 // Returns false if the history keeps what `request` destroys whatever the nodes have, so that
 // CheckCanBeUndone would read nothing.
