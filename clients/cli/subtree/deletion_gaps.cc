@@ -63,12 +63,14 @@ absl::StatusOr<int64_t> RevisionOlderThan(Connection* connection, int64_t time_m
 // ChildCounter compares each parent's count of deleted children with the history.
 class ChildCounter {
  public:
-  // All requests of the deletion have revisions above `earliest`.
+  // All requests of the deletion have revisions above `earliest`. A parent whose last children went
+  // at the revision `whole_request` is not checked: nothing shows that it lost others just before.
   ChildCounter(Connection* connection, const PastDeletion& deletion, int64_t earliest,
-               bool is_of_commands)
+               int64_t whole_request, bool is_of_commands)
       : connection_(connection),
         deletion_(deletion),
         earliest_(earliest),
+        whole_request_(whole_request),
         is_of_commands_(is_of_commands) {}
 
   absl::StatusOr<std::vector<DeletionGap>> Run(const std::string& top) && {
@@ -102,7 +104,7 @@ class ChildCounter {
   };
 
   void Compare(const std::string& path, const Node& parent) {
-    if (parent.children_revision <= earliest_ ||
+    if (parent.children_revision <= earliest_ || parent.children_revision == whole_request_ ||
         (deletion_.through != 0 && parent.create_revision > deletion_.through))
       return;
     const auto logged = logged_.find(path);
@@ -129,6 +131,7 @@ class ChildCounter {
   Connection* const connection_;
   const PastDeletion& deletion_;
   const int64_t earliest_;
+  const int64_t whole_request_;
   const bool is_of_commands_;
   // For each parent, the number of its children's deletions in the history so far.
   absl::flat_hash_map<std::string, int64_t> logged_;
@@ -159,10 +162,12 @@ absl::StatusOr<std::vector<DeletionGap>> FindDeletionGaps(Connection* connection
                                                           const KnownRequests& known) {
   const std::vector<DeletionGap> none;
   const bool is_of_commands = !is_open && known.are_of_commands;
-  // The log keeps a request that deletes a subtree as a whole.
-  const bool is_one_subtree = known.has_subtree && known.first_revision == known.last_revision;
-  const bool is_all_asked_for = !is_open || deletion.through == deletion.after + 1;
-  if (is_one_subtree && is_all_asked_for && !is_of_commands) return none;
+  // The log keeps a request that deletes a subtree as a whole. But its client may have emptied a
+  // part of the subtree just before, node by node.
+  const bool is_one_subtree =
+      known.has_subtree && known.first_revision == known.last_revision && !is_of_commands;
+  if (is_one_subtree && is_open && deletion.through == deletion.after + 1) return none;
+  const int64_t whole_request = is_one_subtree && !is_open ? known.last_revision : 0;
   const absl::StatusOr<HistoryStart> start =
       StartOfHistory(connection, top, /*recursive=*/true, is_of_commands);
   if (!start.ok()) return start.status();
@@ -177,7 +182,7 @@ absl::StatusOr<std::vector<DeletionGap>> FindDeletionGaps(Connection* connection
     if (!older.ok() && connection->refusal().reason.empty()) return older.status();
     earliest = std::max(earliest, older.value_or(0));
   }
-  return ChildCounter(connection, deletion, earliest, is_of_commands).Run(top);
+  return ChildCounter(connection, deletion, earliest, whole_request, is_of_commands).Run(top);
 }
 
 }  // namespace pando::cli::subtree
