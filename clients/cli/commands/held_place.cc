@@ -134,13 +134,18 @@ absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* k
   if (!processes.ok()) return processes.status();
 
   std::optional<int> end;
+  Connection::Clock::time_point last_running = Connection::Clock::now();
   for (bool told = false;; keeper->Wait(kHoldCheckInterval)) {
     end = processes->Reap();
     if (end && processes->HasEnded()) break;
     // If the program exits by itself, the processes that it leaves, such as a daemon, keep running.
     const bool seems_normal_end = end && WIFEXITED(*end) && !keeper->IsToldToStop();
     if (seems_normal_end && keeper->HasFrontConfirmed()) break;
-    if (const std::string why = WhyStop(session, **held); !why.empty()) {
+    // A suspended program keeps a lock, as under flock(1). But a frozen leader must make way.
+    if (options.mode || !processes->IsProgramSuspended()) last_running = Connection::Clock::now();
+    const bool is_frozen = Connection::Clock::now() > last_running + session.timeout() * 2 / 3;
+    const std::string why = is_frozen ? "it was suspended while it led" : WhyStop(session, **held);
+    if (!why.empty()) {
       Stop(&*processes, session.timeout() / 4);
       return LossOf(absl::StrCat(", and the program was stopped: ", why));
     }

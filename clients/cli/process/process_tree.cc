@@ -98,6 +98,14 @@ std::optional<int> ProcessTree::Reap() {
   return end_;
 }
 
+bool ProcessTree::IsProgramSuspended() const {
+  siginfo_t info{};
+  return !end_ &&
+         ::waitid(P_PID, static_cast<id_t>(program_.pid()), &info, WSTOPPED | WNOHANG | WNOWAIT) ==
+             0 &&
+         info.si_pid != 0;
+}
+
 // Reading /proc is not atomic, but it cannot find the tree empty by mistake: every descendant has
 // an ancestor that is a child of this process, and that child stays in /proc until the next Reap.
 bool ProcessTree::HasEnded() { return Reap() && List({}).empty(); }

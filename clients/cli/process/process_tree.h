@@ -33,6 +33,9 @@ class ProcessTree {
   // Reaps, and returns true if no process is left.
   bool HasEnded();
 
+  // Returns true while a signal keeps the program stopped.
+  bool IsProgramSuspended() const;
+
   void SendToProgram(int signal) { program_.Send(signal); }
   // Sends TERM to all processes. Later calls send it only to new orphans, so that a process can
   // still start commands to clean up.

@@ -190,5 +190,17 @@ class JobControl(Case):
         self.assertFalse((self.folder / "ran").exists())
 
 
+class FrozenLeader(Case):
+    def test_it_makes_way_for_the_next_candidate(self) -> None:
+        leader = self.popen([harness.PANDO, "elect", "/l", "--session-timeout=3s", "--", "sh", "-c",
+                             "echo $$; exec sleep 600"], stdout=subprocess.PIPE,
+                            stderr=subprocess.PIPE, env=self.pandod.environment(), process_group=0)
+        program = int(harness.Lines(leader.stdout).next())
+        os.killpg(leader.pid, signal.SIGSTOP)
+        self.pandod.pando("elect", "/l", "--wait=30s", "--", "test", "!", "-e", f"/proc/{program}")
+        leader.send_signal(signal.SIGCONT)
+        self.assertEqual(leader.wait(harness.DEADLINE_S), REFUSED)
+
+
 if __name__ == "__main__":
     harness.main()
