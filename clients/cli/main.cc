@@ -1,9 +1,19 @@
 // pando: the command line of Pando.
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <cstdlib>
+#include <initializer_list>
 
 #include "cli/commands/run.h"
 
 int main(int argc, char** argv) {
+  // A socket would otherwise get the number of a standard stream that the caller has closed. The
+  // stand-in is opened in the wrong direction, so that using the stream still fails.
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) {
+    if (::fcntl(stream, F_GETFD) < 0)
+      ::open("/dev/null", stream == STDIN_FILENO ? O_WRONLY : O_RDONLY);
+  }
   // gRPC logs to stderr by default. All relevant errors are returned as a status.
   ::setenv("GRPC_VERBOSITY", "NONE", /*overwrite=*/0);
   // While a command waits for a slow reader of its output, only this timer lets gRPC see the

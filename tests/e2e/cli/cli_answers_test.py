@@ -4,6 +4,7 @@ import contextlib
 import json
 import os
 import socket
+import subprocess
 import threading
 from collections.abc import Callable
 
@@ -56,6 +57,24 @@ class Statuses(harness.TestCase):
             self.pando(*ANN, *words, "/app")
         self.assertEqual(self.pando("ls", "/app").stdout, "open\nprivate\n")
         self.fails("history", "/app/private", says="PERMISSION_DENIED")
+
+    def test_watch_does_not_pass_hidden_data_off_as_null(self) -> None:
+        created = json.loads(self.pando("create", "/w", "-o", "json").stdout)
+        self.pando(*ANN, "create", "/w/hidden", "secret", "--acl=auth::cdrwa")
+        self.pando("create", "/w/open", "value")
+        watch = [harness.PANDO, "watch", "/w", f"--from={created['stat']['create_revision'] + 1}"]
+        for words, first in (((), r"/w/hidden +\(unreadable\)"),
+                             (("-o", "json"), '"path": ?"/w/hidden", ?"unreadable": ?true'),
+                             (("--exec", 'echo "$PANDO_EVENT_PATH $(cat)"'), "^/w/open value")):
+            process = self.popen([*watch, *words], env=self.pandod.environment(),
+                                 stdout=subprocess.PIPE)
+            self.assertRegex(harness.Lines(process.stdout).next(), first)
+
+    def test_a_closed_standard_input_is_an_error(self) -> None:
+        self.pando("create", "/a", "kept")
+        done = self.pando("set", "/a", "-", check=False, preexec_fn=lambda: os.close(0))
+        self.assertNotEqual(done.returncode, 0)
+        self.assertEqual(self.pando("get", "/a").stdout, "kept")
 
     def test_find_ignores_the_case_of_any_letter(self) -> None:
         self.pando("create", "/Ärger", "Große ÜBUNG")
