@@ -65,6 +65,7 @@ class Ensembles(harness.TestCase):
                                ("TreeService/Walk", {"path": "/"}),
                                ("TreeService/GetAcl", {"path": "/"}),
                                ("HistoryService/ListChanges", {"path": "/primary"}),
+                               ("ClusterService/Snapshot", {}),
                                ("LockService/Describe", {"name": "/lock"}),
                                ("ElectionService/Leader", {"name": "/election"})):
             self.assertEqual(alone.call(method, **fields).reason, "NO_LEADER", method)

@@ -76,9 +76,11 @@ bool BypassesQueues(const io::Request& request, const Responder& responder) {
 void ReadPath::OnRead(io::Request&& arrived, Responder responder) {
   // A server that catches up would show an old state, so it lets the leader say how far it must
   // get.
-  const bool awaits_serving = arrived.consistency == io::Consistency::kWhileServing &&
-                              ctx_.serving->state() != Serving::State::kServing &&
-                              ReadsNodes(arrived) && !Is(model::Mutant::kCutOffServerAnswers);
+  const bool awaits_serving =
+      arrived.consistency == io::Consistency::kWhileServing &&
+      ctx_.serving->state() != Serving::State::kServing &&
+      (ReadsNodes(arrived) || std::holds_alternative<io::TakeBackup>(arrived.body)) &&
+      !Is(model::Mutant::kCutOffServerAnswers);
   if (awaits_serving) arrived.consistency = io::Consistency::kLinearizable;
   // Fast path: a local Get, which is the most common request, is answered at once if it has nothing
   // to wait for.
