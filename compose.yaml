@@ -9,6 +9,7 @@ x-image: &image
   pull_policy: never
 
 x-members: &members
+  PANDO_ADMIN_IDENTITY: world:anyone
   PANDO_INITIAL_CLUSTER: 1=pando-1:7401,2=pando-2:7401,3=pando-3:7401
 
 services:

@@ -20,6 +20,7 @@ x-server: &server
     start_period: 30s
 
 x-environment: &environment
+  PANDO_ADMIN_IDENTITY: world:anyone
   PANDO_DATA_DIR: /var/lib/pando/data
   PANDO_LISTEN_CLIENT: 0.0.0.0:7400
   PANDO_LISTEN_PEER: 0.0.0.0:7401

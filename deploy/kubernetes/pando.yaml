@@ -341,6 +341,8 @@ spec:
               value: $(POD_NAME).pando-peers.pando.svc.cluster.local:7402
             - name: PANDO_LOG_FORMAT
               value: json
+            - name: PANDO_ADMIN_IDENTITY
+              value: world:anyone
           ports:
             - name: client
               containerPort: 7400

@@ -659,11 +659,23 @@ class Administration(unittest.TestCase):
         pod, _ = pod_of(document)
         return {e["name"]: e for e in pod["containers"][0].get("env", [])}
 
-    def test_without_a_secret_there_are_no_administrators(self):
+    def test_without_a_secret_there_are_no_credentials(self):
         for document in filter(pod_of, documents(render())):
             names = set(self.environment(document))
-            self.assertFalse(names & {"PANDO_SUPER_DIGEST", "PANDO_ADMIN_IDENTITY",
-                                      "PANDO_AUTH_FILE", "PANDO_AUDIT_LOG"}, document["kind"])
+            self.assertFalse(names & {"PANDO_SUPER_DIGEST", "PANDO_AUTH_FILE", "PANDO_AUDIT_LOG"},
+                             document["kind"])
+
+    def test_everyone_administers_only_if_no_value_can_name_an_administrator(self):
+        for values, is_open in (({}, True), ({"extraArgs": ["--log-level=debug"]}, True),
+                                ({"extraArgs": ["--super-digest=a:b"]}, False),
+                                ({"extraEnvFrom": [{"secretRef": {"name": "own"}}]}, False),
+                                ({"extraEnv": [{"name": "PANDO_SUPER_DIGEST", "value": "a:b"}]},
+                                 False),
+                                ({"admin": {"existingSecret": "admin"}}, False)):
+            with self.subTest(values):
+                servers = next(one for one in documents(render(values))
+                               if one["kind"] == "StatefulSet")
+                self.assertEqual("PANDO_ADMIN_IDENTITY" in self.environment(servers), is_open)
 
     def test_every_pod_can_administer(self):
         """The chart's jobs change members and save backups. preStop transfers the leadership."""

@@ -219,6 +219,9 @@ class Addresses(FaultCase):
 
     def test_an_open_ensemble_on_ever_wider_networks(self):
         server = self.listening().start()
+        self.assertIn("admin.auth", server.pando("member", "ls", check=False).stderr)
+        server.pando("--auth-file", server.data_dir / "admin.auth", "member", "ls")
+        self.restart(server, "--admin-identity=world:anyone")
         self.expect({}, server, "access")
         everything = {"open-ensemble": [1], "open-peer-port": [1], "open-root": []}
         self.add_address(PRIVATE)

@@ -58,7 +58,8 @@ void JudgeClientPorts(const ServerDiagnostics& says, const TreeAccess& tree, Fin
          {says.id},
          where + "anyone who connects is an administrator, and can take a backup "
                  "of all data or remove members",
-         "Name the administrators with --super-digest or --admin-identity. " + close});
+         "Name the administrators with --super-digest or --admin-identity, and not world:anyone. " +
+             close});
   } else if (is_public) {
     // This is not reported in a private network, where ZooKeeper's applications normally connect
     // anonymously and rely on ACLs.

@@ -7,6 +7,14 @@ overrides the chart. */}}
 {{- range $env }}{{ if ne .name $entry.name }}{{ $others = append $others . }}{{ end }}{{ end -}}
 {{- $env = append $others $entry -}}
 {{- end -}}
+{{- /* If nothing can have named an administrator, the chart's jobs have no credentials. */ -}}
+{{- $isOpen := not (or .Values.extraEnvFrom (regexMatch "--(admin-[ci]|config|(sasl-)?super-)" (toString .Values.extraArgs))) -}}
+{{- range $env -}}
+{{- if has .name (list "PANDO_ADMIN_CREDENTIAL" "PANDO_ADMIN_IDENTITY" "PANDO_CONFIG" "PANDO_SASL_SUPER_USERS" "PANDO_SUPER_DIGEST") -}}
+{{- $isOpen = false -}}
+{{- end -}}
+{{- end -}}
+{{- if $isOpen }}{{ $env = append $env (dict "name" "PANDO_ADMIN_IDENTITY" "value" "world:anyone") }}{{ end -}}
 {{- toYaml $env -}}
 {{- end -}}
 

@@ -90,11 +90,12 @@ std::vector<Flag> AuthenticationFlags(Config& config) {
       {"admin-identity", "SCHEME:ID;...",
        Bind(&config.access.administrators, SetAdministrators,
             [&] { return ShowAdministrators(config.access.administrators); }),
-       "Identities of further administrators. Without this, --super-digest, --sasl-super-users "
-       "and --admin-credential, everyone is an administrator"},
+       "Identities of further administrators. If no flag names one, everyone administers a server "
+       "whose clients can only be on its own machine"},
       {"admin-credential", "SWITCH", BindSwitch(&config.has_admin_credential),
        "Keep the credential of an administrator in the file admin.auth of --data-dir, for the "
-       "--auth-file of pando. A missing file gets a random one"},
+       "--auth-file of pando. A missing file gets a random one. It is also kept if other machines "
+       "can connect and no flag names an administrator"},
       {"closed-root", "SWITCH", BindSwitch(&config.replica.founds_closed_root),
        "Found the ensemble with a root and a /zookeeper that only the superuser can change. It "
        "does not change an ensemble that exists"},
@@ -139,7 +140,9 @@ absl::Status CheckAuthenticationFlags(ParsedFlags* parsed) {
   Config& config = parsed->config;
   if (config.access.super_digest.empty() && config.access.administrators.empty() &&
       config.sasl.super_users.empty() && !config.has_admin_credential) {
-    config.access.administrators = {{model::kAdmin, acl::kAnyone}};
+    config.has_admin_credential = config.ports.AdmitRemoteClients();
+    if (!config.has_admin_credential)
+      config.access.administrators = {{model::kAdmin, acl::kAnyone}};
   }
   // Only a bootstrap proves that all founders are new enough to close the root.
   if (config.replica.founds_closed_root &&

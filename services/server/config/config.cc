@@ -5,6 +5,7 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_split.h"
+#include "base/host_name.h"
 #include "base/remembered.h"
 #include "base/status.h"
 #include "base/text.h"
@@ -123,6 +124,16 @@ Exit Usage(const absl::Status& problem) {
 }
 
 }  // namespace
+
+bool IsLoopback(const std::string& host) {
+  const std::string canonical = base::CanonicalHost(host);
+  return canonical == "localhost" || canonical == "::1" || canonical.starts_with("127.");
+}
+
+bool Ports::AdmitRemoteClients() const {
+  return !IsLoopback(client.listen.host) || !IsLoopback(zookeeper.listen.host) ||
+         (zookeeper_tls && !IsLoopback(zookeeper_tls->host));
+}
 
 std::vector<Flag> AllFlags(Config& config) {
   std::vector<Flag> flags;

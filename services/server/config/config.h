@@ -46,7 +46,13 @@ struct Port {
   Address advertise;
 };
 
+// Returns true if only this machine can reach an address with this host.
+bool IsLoopback(const std::string& host);
+
 struct Ports {
+  // Returns true if other machines can reach one of the ports for clients.
+  bool AdmitRemoteClients() const;
+
   Port client, peer, http, zookeeper;
   // If this is false, the peer port stays closed, so that no other server can join.
   bool listens_to_peers = true;

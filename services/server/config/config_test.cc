@@ -386,6 +386,16 @@ TEST(Config, WarnsOfSlips) {
               testing::Contains(HasSubstr(":1: log-level has no effect, because PANDO_LOG_LEVEL")));
 }
 
+TEST(Config, EveryoneAdministersOnlyIfAllClientsAreOnThisMachine) {
+  EXPECT_TRUE(Serve().access.IsAdministrator({}));
+  for (const char* flag : {"--listen-client=0.0.0.0:7400", "--listen-zookeeper=10.0.0.1:2181"}) {
+    const Config config = Serve({flag});
+    EXPECT_FALSE(config.access.IsAdministrator({{"ip", "127.0.0.1"}})) << flag;
+    EXPECT_TRUE(config.has_admin_credential) << flag;
+    EXPECT_FALSE(Serve({flag, "--admin-identity=sasl:ops"}).has_admin_credential) << flag;
+  }
+}
+
 TEST(Config, ReserveNeedsAdministrators) {
   EXPECT_EQ(Serve().client_limits.reserve, 0u);
   EXPECT_THAT(Serve({"--admin-connections", "4"}).warnings,

@@ -46,7 +46,8 @@ absl::Status CompleteLimitFlags(ParsedFlags* parsed);
 // Checks that the TLS flags are given in complete sets. It reads none of the files that they name.
 absl::Status CheckTlsFlags(const Config& config);
 // Checks the authentication flags, and warns of those that protect less than they seem to. If no
-// administrator is named, it makes everyone an administrator.
+// administrator is named, it makes everyone one if all clients are on this machine, and otherwise
+// the holder of the data directory's credential.
 absl::Status CheckAuthenticationFlags(ParsedFlags* parsed);
 // Checks the bounds of session timeouts. The default of the lower one yields to a given upper one.
 absl::Status CheckZooKeeperFlags(ParsedFlags* parsed);

@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
-#include "base/host_name.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "config/administrators.h"
@@ -16,11 +15,6 @@
 
 namespace pando::server {
 namespace {
-
-bool IsLoopback(const std::string& host) {
-  const std::string canonical = base::CanonicalHost(host);
-  return canonical == "localhost" || canonical == "::1" || canonical.starts_with("127.");
-}
 
 // Returns the flags of the ports that other machines can reach without TLS.
 std::vector<std::string> FindUnencryptedPorts(const Config& config) {
@@ -60,14 +54,11 @@ void WarnOfOpenPorts(Config* config) {
                                             absl::StrJoin(flags, ", "),
                                             "): see docs/production.md"));
   }
-  const Ports& ports = config->ports;
-  const bool has_remote_clients = !IsLoopback(ports.client.listen.host) ||
-                                  !IsLoopback(ports.zookeeper.listen.host) ||
-                                  (ports.zookeeper_tls && !IsLoopback(ports.zookeeper_tls->host));
-  if (has_remote_clients && acl::Allows(config->access.administrators, model::kAdmin, {})) {
+  if (config->ports.AdmitRemoteClients() &&
+      acl::Allows(config->access.administrators, model::kAdmin, {})) {
     config->warnings.emplace_back(
         "other machines can reach this server, and every client is an administrator, who can take "
-        "a backup of all data or remove members: set --super-digest or --admin-identity");
+        "a backup of all data or remove members: take world:anyone out of --admin-identity");
   }
 }
 

@@ -89,6 +89,9 @@ func (m *Member) Spawn(more ...string) error {
 		"listen-peer": peer, "advertise-peer": m.PeerAddress(),
 		"listen-http": m.http, "listen-zookeeper": m.zookeeper,
 	}
+	if m.host != nil { // The tests administer it from another network namespace.
+		values["admin-identity"] = "world:anyone"
+	}
 	maps.Copy(values, m.flags)
 	var flags []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {

@@ -132,13 +132,14 @@ class Ports(harness.TestCase):
 
     def test_a_server_says_if_other_machines_find_it_open(self):
         certs = Certs(self.folder / "certs")
-        admin, wide = "--admin-credential=on", "--listen-client=0.0.0.0:7400"
+        anyone, wide = "--admin-identity=world:anyone", "--listen-client=0.0.0.0:7400"
         for flags, unencrypted, without_administrator in (
                 ((), False, False),
-                ((wide,), True, True),
-                ((wide, admin), True, False),
-                ((wide, *certs.server_flags()), False, True),
-                ((wide, admin, *certs.server_flags()), False, False),
+                ((anyone,), False, False),
+                ((wide,), True, False),
+                ((wide, anyone), True, True),
+                ((wide, *certs.server_flags()), False, False),
+                ((wide, anyone, *certs.server_flags()), False, True),
                 (("--listen-peer=0.0.0.0:7401",), True, False)):
             with self.subTest(flags):
                 said = self.server(*flags).run_to_end("--check-config")[1]

@@ -70,7 +70,7 @@ model::Error AuthorizeCaller(const CallContext& context, const v1::RequestHeader
           .detail =
               "this is for administrators: authenticate as the super user (--super-digest) or as "
               "one of the server's --admin-identity, or give --auth-file the file admin.auth of "
-              "its data directory if it has one (--admin-credential)"};
+              "its data directory. To name administrators, see docs/security.md"};
 }
 
 void FillIn(const ServerState& server, const Caller& caller, base::Instant deadline,
