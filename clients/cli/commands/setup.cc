@@ -251,6 +251,8 @@ void AddAddApp(CommandLine* line) {
       ->required();
   AddRepeatedList(app.command, "--path", "PATH", &options.paths,
                   "Node that it may create and use, with all below it");
+  app.command->add_flag("--share", options.shares,
+                        "Let it have a path that belongs to another application");
   app.command->add_flag("--password", options.wants_password,
                         "Also give it a password, for ZooKeeper's clients without TLS");
   app.command

@@ -43,6 +43,23 @@ absl::Status CheckNotNested(const Site& site, const std::set<std::string>& paths
   return absl::OkStatus();
 }
 
+// Refuses to give the application `name` a path of another one, unless it has had that path.
+absl::Status CheckNotShared(const Site& site, const std::string& name,
+                            const std::set<std::string>& earlier_paths) {
+  const auto& applications = site.folder.record.applications;
+  for (const std::string& path : applications.at(name).paths) {
+    if (earlier_paths.contains(path)) continue;
+    for (const auto& [other, its] : applications) {
+      if (other == name || !its.paths.contains(path)) continue;
+      return absl::FailedPreconditionError(absl::Substitute(
+          "nothing was changed, because $0 belongs to the application $1. To let $2 read and write "
+          "those nodes too, add --share",
+          base::Quoted(path), other, name));
+    }
+  }
+  return absl::OkStatus();
+}
+
 // Returns true if the identity `id` has lost one of the application's namespaces. Admitting it
 // again would also admit the credentials for whose sake it was revoked.
 bool WasRevoked(const Site& site, const std::string& name, const std::string& id, bool is_open) {
@@ -216,16 +233,14 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   const bool has_lost_password =
       !application.digest.empty() && (WasRevoked(*site, name, application.digest, is_open) ||
                                       WithdrawnUntil(folder.withdrawn, application.digest) != 0);
+  const std::set<std::string> earlier_paths = application.paths;
   if (!options.paths.empty()) application.has_root = false;
   application.paths.insert(options.paths.begin(), options.paths.end());
   if (application.paths.empty()) application.paths = {"/" + name};
   if (!options.secret_namespace.empty()) application.secret_namespace = options.secret_namespace;
   PANDO_RETURN_IF_ERROR(CheckNotNested(*site, application.paths));
+  if (!options.shares) PANDO_RETURN_IF_ERROR(CheckNotShared(*site, name, earlier_paths));
   if (!is_open) PANDO_RETURN_IF_ERROR(ConfirmShuttingOut(site, application.paths, consent));
-  for (const auto& [other, its] : folder.record.applications) {
-    if (other != name && application.has_root && its.paths.contains("/" + name))
-      Note(absl::Substitute("$0 shares its root /$0 with the application $1", name, other));
-  }
 
   if (was_revoked) PANDO_RETURN_IF_ERROR(WithdrawRevoked(site, name, is_only_in_folder, consent));
   PANDO_RETURN_IF_ERROR(ChoosePassword(&folder, options, has_lost_password));

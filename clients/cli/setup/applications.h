@@ -14,6 +14,7 @@ struct ApplicationOptions {
   std::string name;
   std::vector<std::string> paths;  // empty: those that it has, or else /NAME as its root
   bool wants_password = false;
+  bool shares = false;  // It may get a path that another application has.
   std::string secret_namespace;
 };
 

@@ -138,6 +138,8 @@ std::string ValuesText(const Layout& layout, const std::string& image, const Set
       "oneServerPerNode: true\n"
       "persistence:\n"
       "  annotations: {argocd.argoproj.io/sync-options: \"Prune=false,Delete=false\"}\n"
+      "auditLog:\n"
+      "  enabled: true\n"
       "zookeeper:\n"
       "  enabled: true\n"
       "backup:\n"

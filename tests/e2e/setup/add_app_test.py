@@ -93,11 +93,17 @@ class Applications(HostsCase):
         self.pando("add-app", "shop-2", "--path=/shared")
         self.using("apps/shop-2", "create", "/shared")
 
-    def test_it_says_so_if_another_application_has_the_nodes_of_a_root(self):
+    def test_the_nodes_of_another_application_need_share(self):
         self.pando("add-app", "storm", "--path=/jobs")
-        self.assertIn("shares its root /jobs with the application storm",
-                      self.pando("add-app", "jobs"))
-        self.assertNotIn("shares", self.pando("add-app", "shop"))
+        self.using("apps/storm", "create", "/jobs", "of storm")
+        for words in (["jobs"], ["intern", "--path=/jobs", "--yes"]):
+            self.assertIn("belongs to the application storm",
+                          self.pando("add-app", *words, status=REFUSED))
+        self.assertNotIn("app-intern", self.admin("namespace", "show", "/jobs"))
+        self.pando("add-app", "intern", "--path=/jobs", "--share")
+        self.assertEqual(self.using("apps/intern", "get", "/jobs"), "of storm")
+        for name in "storm", "intern":
+            self.pando("add-app", name, "--path=/jobs")
 
     def test_it_says_so_if_the_folder_has_no_port_for_a_password(self):
         self.pando("add-app", "jobs", "--password")

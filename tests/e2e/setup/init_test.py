@@ -54,7 +54,8 @@ class Case(DoctorCase):
         config.write_text(config.read_text().replace("/etc/pando", str(etc)))
         self.servers[host] = self.popen(
             [harness.PANDOD, "--config", config, "--data-dir", etc / "data"],
-            env=harness.clean_environment(), stderr=self.enterContext(open(etc / "log", "wb")))
+            env=harness.clean_environment(), stdout=self.enterContext(open(etc / "log", "wb")),
+            stderr=subprocess.STDOUT)
 
     def found(self, hosts, *options):
         self.pando("init", *hosts, f"--base-port={self.base}", *options)
@@ -107,6 +108,13 @@ class Ensembles(Case):
             lambda: self.admin.pando("member", "check-voters", 5, check=False).returncode == 0,
             "five voters")
         self.assertIn(f"127.0.0.5:{self.base}/shop\n", shop.read_text())
+
+    def test_the_calls_of_an_administrator_are_recorded(self):
+        self.found(["127.0.0.1"])
+        self.pando("add-app", "shop")
+        self.pando("add-app", "intern", "--path=/shop", "--share")
+        log = self.folder / "127.0.0.1/log"
+        harness.wait_until(lambda: re.search("Grant.*CN=app-intern", log.read_text()), "the grant")
 
     def test_doctor_waits_for_the_first_backup_and_reports_one_that_does_not_come(self):
         self.found(HOSTS)
