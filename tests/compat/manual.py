@@ -68,6 +68,24 @@ class Manual(harness.TestCase):
         self.site.start_zookeepers()
         self.wait_for_value(self.machine, b"from Pando")
 
+    def test_the_rehearsal_finds_options_that_are_only_on_the_command_line(self):
+        rehearse, _ = commands_of("migration.md")
+        jaas = self.machine.folder / "jaas.conf"
+        jaas.write_text("Server { org.apache.zookeeper.server.auth.DigestLoginModule required "
+                        'user_kafka="secret"; };\n')
+        options = [f"-Djava.security.auth.login.config={jaas}",
+                   "-Dzookeeper.sessionRequireClientSASLAuth=true"]
+        self.machine.close()
+        self.machine.java = [*self.machine.java, "-Dzookeeper.log.dir=logs", *options]
+        self.site.start_zookeepers()
+        check = self.start(f"{rehearse} 2>said")
+        self.assertEqual(check.wait(60), 1)
+        said = (self.machine.folder / "said").read_text()
+        self.assertIn("-Dzookeeper.sessionRequireClientSASLAuth", said)
+        self.assertNotIn("log.dir", said)
+        (self.machine.folder / "java.env").write_text(f'JVMFLAGS="{" ".join(options)}"\n')
+        self.run_to_end(rehearse)
+
     def test_the_live_copy_in_both_directions(self):
         copy_in, copy_out = commands_of("live-copy.md")
         server = self.server().start()

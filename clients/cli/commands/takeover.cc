@@ -20,6 +20,7 @@
 #include "cli/process/child.h"
 #include "cli/process/exit_code.h"
 #include "cli/snapshot/zookeeper_comparison.h"
+#include "cli/snapshot/zookeeper_process.h"
 #include "migration/backup_reader.h"
 #include "migration/configuration.h"
 
@@ -65,8 +66,17 @@ void PrintExpectedWait(const migration::DataTree& tree, double rehearsal_seconds
 }
 
 absl::Status CompareRehearsed(const Globals& globals, const CheckZooKeeperOptions& options,
-                              std::optional<base::Address> port,
+                              const migration::Configuration& configuration,
                               const migration::ZooKeeperState& state) {
+  const bool refuses_this_client = std::ranges::any_of(configuration.settings, [&](auto& setting) {
+    return setting.name == "require-auth" &&
+           (options.credentials.empty() || !absl::StrContains(setting.value, "digest"));
+  });
+  if (refuses_this_client) {
+    Print("warning: the trees are not compared, because ZooKeeper requires authentication\n");
+    return absl::OkStatus();
+  }
+  std::optional<base::Address> port = configuration.replaced.client;
   if (!port) {
     Print("warning: the trees are not compared, because ZooKeeper has no port without TLS\n");
     return absl::OkStatus();
@@ -113,6 +123,7 @@ absl::Status CheckZooKeeper(const Globals& globals, const CheckZooKeeperOptions&
   if (!config.ok()) return config.status();
   const auto converted = migration::ConvertConfiguration(*config, {.host = here.host_name});
   if (!converted.ok()) return converted.status();
+  PANDO_RETURN_IF_ERROR(CheckCommandLineOfZooKeeper(options.zoo_cfg, *converted));
 
   std::string folder = here.variable("TMPDIR").value_or("/tmp") + "/pando-rehearsal-XXXXXX";
   if (::mkdtemp(folder.data()) == nullptr) return LocalError("cannot create", folder, errno);
@@ -135,7 +146,7 @@ absl::Status CheckZooKeeper(const Globals& globals, const CheckZooKeeperOptions&
   if (!state.ok()) return state.status();
   if (!*state) return verdict.ok() ? CheckNothingIsServed(globals, converted->replaced) : verdict;
   PrintExpectedWait((*state)->tree, took.count());
-  PANDO_RETURN_IF_ERROR(CompareRehearsed(globals, options, converted->replaced.client, **state));
+  PANDO_RETURN_IF_ERROR(CompareRehearsed(globals, options, *converted, **state));
   return verdict;
 }
 
