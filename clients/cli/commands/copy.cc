@@ -182,7 +182,7 @@ void AddPlanOptions(CLI::App* command, CopyOptions* options) {
   AddConsent(command, "--no-namespaces", Risk::kLeavesNamespace, options,
              "Let nodes leave the protection of their namespace");
   command->add_flag("--no-acls", options->no_acls,
-                    "New nodes are open to everyone, and existing ones keep their ACLs");
+                    "New nodes inherit their ACLs, and existing ones keep their ACLs");
   AddNoUndo(command, &options->on_loss);
 }
 

@@ -97,7 +97,7 @@ void AddCreate(CommandLine* line) {
   command
       ->add_option("--acl", options->acl,
                    "Entry of the node's ACL, as for `pando acl set`; with -p also of the parents. "
-                   "Can be repeated (default: world:anyone:cdrwa)")
+                   "Can be repeated (default: that of its parent)")
       ->allow_extra_args(false)
       ->type_name("ENTRY");
   CLI::Option* ephemeral = command->add_flag("-e,--ephemeral", options->ephemeral,

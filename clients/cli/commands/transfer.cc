@@ -108,8 +108,7 @@ void AddImport(CommandLine* line) {
       "\nspecial files, files over the server's limit and names that are invalid in a path are"
       "\nskipped, and the exit status is then 1. The links of a mounted ConfigMap or Secret count "
       "as"
-      "\nthe files that they stand for. New nodes are open to everyone, because folders have no "
-      "ACLs:"
+      "\nthe files that they stand for. New nodes inherit their ACLs, because folders have none:"
       "\nto copy a tree with its ACLs, use `pando export zookeeper`. To import a folder named"
       "\nzookeeper, write ./zookeeper.");
   AddImportZooKeeper(line, command);

@@ -161,7 +161,7 @@ void AddUndo(CommandLine* line) {
   AddConsent(command, "--partial", Risk::kPartial, &arguments->copy,
              "Write the other nodes if some cannot be put back");
   command->add_flag("--no-acls", arguments->copy.no_acls,
-                    "Nodes that come back are open to everyone, and the others keep their ACLs");
+                    "Nodes that come back inherit their ACLs, and the others keep theirs");
   AddConsent(command, "--no-namespaces", Risk::kLeavesNamespace, &arguments->copy,
              "Put nodes back although their namespace is gone");
   AddConsent(command, "--old-members", Risk::kOldMembers, &arguments->copy,

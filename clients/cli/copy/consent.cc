@@ -28,8 +28,8 @@ void JudgeAccess(CopyPlan* plan) {
     if (plan->options.scope == CopyScope::kMissing) {
       warning += "; a client has created it again, so first give it its ACL with `pando acl set`";
     } else if (plan->counts.created == 0 && !plan->options.keeps_acls) {
-      // --no-acls is not suggested for a plan with new nodes, because they would be open to
-      // everyone.
+      // --no-acls is not suggested for a plan with new nodes, because they would lose their
+      // own ACLs.
       warning += "; --no-acls keeps the present ACLs";
     }
     plan->warnings.push_back(warning);

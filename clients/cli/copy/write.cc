@@ -36,7 +36,7 @@ void AppendCreation(const Write& write, v1::TransactRequest* transact) {
   v1::CreateRequest& create = *transact->add_then_operations()->mutable_create();
   create.set_path(write.path);
   if (write.data) create.set_data(*write.data);
-  if (write.acl != model::OpenAcl()) ToProto(write.acl, create.mutable_acl());
+  ToProto(write.acl, create.mutable_acl());
   if (write.node_kind == model::NodeKind::kContainer) create.set_kind(v1::NODE_KIND_CONTAINER);
   if (write.node_kind == model::NodeKind::kTtl) create.set_kind(v1::NODE_KIND_TTL);
   create.set_ttl_ms(write.ttl_ms);

@@ -74,7 +74,7 @@ absl::StatusOr<bool> PandoTarget::Exchange(Mirror* mirror,
   };
   traffic.prepend = [this](const Write& write, v1::TransactRequest* transact) {
     if (write.is_new && write.path == options_.top && top_lacks_parent_) {
-      AppendAncestors(model::ParentPath(write.path), model::OpenAcl(), transact);
+      AppendAncestors(model::ParentPath(write.path), /*acl=*/{}, transact);
     }
     if (options_.dry_run) AppendPretended(write, transact);
   };

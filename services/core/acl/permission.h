@@ -1,6 +1,6 @@
 // Permission checks by ZooKeeper's rules. An entry grants its permissions to one identity. Whatever
-// any entry grants is allowed: nothing is denied or inherited. The identity `super` may do
-// everything.
+// any entry grants is allowed: nothing is denied, and the ACLs above a node do not count. The
+// identity `super` may do everything.
 #ifndef PANDO_ACL_PERMISSION_H_
 #define PANDO_ACL_PERMISSION_H_
 

@@ -10,7 +10,7 @@ namespace pando::acl {
 
 // Returns the ACL for the place of a caller with `identities` in a queue whose node has the ACL
 // `queue`. Besides the caller, only those who may read the queue's node may read the place. Empty
-// means open.
+// means that the place inherits the ACL of the queue.
 model::Acl AclOfPlace(const model::Acl& queue, const std::vector<model::Identity>& identities);
 
 }  // namespace pando::acl

@@ -95,7 +95,7 @@ model::Error PathReader::Redact(const PresentAcl& present, model::LastAcls* last
     return error_;
   }
   KeepOnly([&](std::string_view path, model::Revision revision) {
-    return acl::MayStillRead(present(path), *last_acls, path, revision, identities_);
+    return acl::MayStillRead(present, *last_acls, path, revision, identities_);
   });
   return error_;
 }

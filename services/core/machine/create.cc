@@ -1,4 +1,5 @@
 // This file creates nodes. The order of the checks is ZooKeeper's.
+#include <optional>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
@@ -9,6 +10,7 @@
 #include "base/check.h"
 #include "machine/execution.h"
 #include "machine/footprint.h"
+#include "machine/inherited_acls.h"
 #include "machine/operation_checks.h"
 #include "model/limits.h"
 #include "model/mutant.h"
@@ -174,16 +176,25 @@ Error Execution::Apply(const model::Create& create, OperationResult* result) {
     if (Error error = PlanStandIns(create, path, &stand_ins); !error.ok()) return error;
   }
 
-  for (const StandIn& stand_in : stand_ins) CreateStandIn(stand_in);
-  const codec::AclId acl_id = acl.empty() ? 0 : InternAcl(acl);
   const bool joins = JoinsQueue(create);
+  const std::optional<InheritedAcls> inherited =
+      AclsToInherit(*state_, create, *parent, joins && !missing.empty(), command_.identities);
+  for (const StandIn& stand_in : stand_ins) CreateStandIn(stand_in);
+  const auto id_of_acl = [&](const std::string& node, bool is_parent) -> codec::AclId {
+    if (!EntersNamespace(*state_, ancestor, node))
+      return InternAcl(is_parent ? inherited->of_parents : inherited->of_node);
+    return acl.empty() ? 0 : InternAcl(acl);
+  };
+  // Without inheritance all nodes get this ACL, and it is recorded before any of them.
+  const codec::AclId named_acl = inherited || acl.empty() ? 0 : InternAcl(acl);
   if (parent_record.implicit && !joins) MakeExplicit(ancestor);
   static const model::Create kPlain;
   for (auto it = missing.rbegin(); it != missing.rend(); ++it) {
-    CreateNode(*it, kPlain, joins ? NodeKind::kContainer : NodeKind::kPersistent, acl_id, {},
-               joins);
+    CreateNode(*it, kPlain, joins ? NodeKind::kContainer : NodeKind::kPersistent,
+               inherited ? id_of_acl(*it, /*is_parent=*/true) : named_acl, {}, joins);
   }
-  CreateNode(path, create, create.kind, acl_id, command_.session);
+  CreateNode(path, create, create.kind,
+             inherited ? id_of_acl(path, /*is_parent=*/false) : named_acl, command_.session);
   result->stat = state_->tree().Find(path)->stat();
   result->path = std::move(path);
   return {};

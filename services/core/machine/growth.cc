@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/container/flat_hash_map.h"
+#include "acl/inheritance.h"
 #include "acl/membership.h"
 #include "acl/scheme.h"
 #include "machine/footprint.h"
@@ -57,6 +58,14 @@ size_t GrowthEstimator::AclGrowth(const model::Acl& asked) const {
   return !acl::Resolve(asked, identities_, state_.version(), &acl).ok() || state_.HasAcl(acl)
              ? 0
              : AclBytes(acl);
+}
+
+size_t GrowthEstimator::InheritedAclGrowth(std::string_view path) const {
+  if (!state_.has_acls() || !path.starts_with('/') || IsHidden(path)) return 0;
+  const tree::Node& ancestor = *state_.tree().Find(state_.tree().ExistingPrefix(path));
+  if (ancestor.acl() == 0) return 0;
+  const model::Acl acl = acl::InheritedAcl(*state_.AclOf(ancestor.acl()), identities_);
+  return state_.HasAcl(acl) ? 0 : AclBytes(acl);
 }
 
 uint64_t Machine::GrowthOf(const model::Command& command) const {

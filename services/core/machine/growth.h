@@ -39,6 +39,8 @@ class GrowthEstimator {
   size_t ParentsGrowth(std::string_view path);
   // Returns the size of the ACL that `asked` stands for, or 0 if the state has that ACL already.
   size_t AclGrowth(const model::Acl& asked) const;
+  // Returns the size of the ACL that a new node at `path` inherits, or 0 if the state has it.
+  size_t InheritedAclGrowth(std::string_view path) const;
 
  private:
   // The part of a node's record that is not data, in the usual case.

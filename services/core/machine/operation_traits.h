@@ -96,7 +96,8 @@ struct Traits<model::Create> {
   }
   static size_t Growth(const T& create, GrowthEstimator* estimator) {
     const std::string_view path = std::string_view{create.path}.substr(0, model::kPathBytesMax);
-    const size_t acl = estimator->AclGrowth(create.acl);
+    const size_t acl =
+        create.acl.empty() ? estimator->InheritedAclGrowth(path) : estimator->AclGrowth(create.acl);
     const tree::Node* existing = create.sequential ? nullptr : estimator->Find(path);
     if (existing != nullptr) return GrowthEstimator::DataGrowth(existing, create.data) + acl;
     return GrowthEstimator::NodeGrowth(path, create.kind, model::DataBytes(create.data)) + acl +

@@ -63,6 +63,8 @@ class State {
   std::shared_ptr<const model::Acl> AclOf(codec::AclId id) const;
   // True if a node can get `acl` without a new record.
   bool HasAcl(const model::Acl& acl) const;
+  // False if all nodes have the open ACL.
+  bool has_acls() const { return !acls_.empty(); }
   bool has_sources() const { return !sources_.empty(); }
   codec::SourceRecord SourceOf(model::StorageId storage) const;
   model::ClusterId cluster() const { return cluster_; }

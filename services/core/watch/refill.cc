@@ -221,9 +221,9 @@ void Streams::ApplyLaterAcls(Stream& stream, const model::Change& change) {
   stream.last_change = change_;
   stream.may_read = stream.may_read_parent = std::nullopt;
   if (stream.purpose != model::StreamPurpose::kClient) return;
+  const auto present_acl = [this](std::string_view path) { return sink_->PresentAcl(path); };
   const auto may_still_read = [&](std::string_view path, model::Revision revision) {
-    return acl::MayStillRead(sink_->PresentAcl(path), last_acls_, path, revision,
-                             stream.identities);
+    return acl::MayStillRead(present_acl, last_acls_, path, revision, stream.identities);
   };
   // A deletion has the node's last ACL and no data. A new node at its path must not hide it, or the
   // client would keep the old one.

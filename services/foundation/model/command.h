@@ -31,7 +31,7 @@ struct Create {
   // a node that has come from ZooKeeper, the numbers go on as they do there.
   bool sequence_is_int32 = false;
   int64_t ttl_ms = 0;  // kTtl only: 1..kTtlMsMax
-  Acl acl;             // empty: OpenAcl()
+  Acl acl;             // empty: inherited, or OpenAcl() below kInheritedAclVersion
   bool create_parents = false;
   bool if_not_exists = false;  // succeed and change nothing if the node exists
   // The node starts as if it had had this many children: its first sequential one gets this number.

@@ -55,7 +55,10 @@ inline constexpr uint32_t kReleasedClaimVersion = 14;
 // Keeps the data that a transaction has read with its reply, so that a retry gets it too.
 inline constexpr uint32_t kKeptDataVersion = 15;
 
-inline constexpr uint32_t kNewestVersion = kKeptDataVersion;
+// Lets a node that is created without an ACL inherit that of its parent (acl/inheritance.h).
+inline constexpr uint32_t kInheritedAclVersion = 16;
+
+inline constexpr uint32_t kNewestVersion = kInheritedAclVersion;
 
 // The version of release 0.6.0. Earlier versions apply only to the entries of old logs: an ensemble
 // raises its version to this one before it serves (replica/members/version_floor.h).

@@ -61,7 +61,7 @@ class OwnedTopNode(shared_server.SharedServerTest):
             return self.operator.call("NamespaceService/CreateNamespace", path="/live",
                                       members=members).reason
 
-        self.super.ask("TreeService/Create", path="/live")
+        self.pando(shared_server.SUPER, "create", "/live", "--acl=world:anyone:cdrwa")
         member = self.client()
         member.get("/live", watch=True)
         self.assertEqual(create(MEMBER, "a:b", MEMBER), "INVALID_ARGUMENT")

@@ -59,7 +59,7 @@ class Views(harness.TestCase):
     def test_access_follows_the_acls_and_the_role(self):
         own = {"may_set", "may_create", "may_set_acl"}
         self.ok("PUT", NODES + "/kept?grant=auth::cdrwa&grant=world:anyone:r", "", ANN)
-        self.ok("PUT", NODES + "/kept/child", "", ANN)
+        self.ok("PUT", NODES + "/kept/child?grant=world:anyone:cdrwa", "", ANN)
         self.assertEqual(self.access("/kept"), {"may_delete"})
         self.assertEqual(self.access("/kept/child"), own)
         self.assertEqual(self.access("/kept", ANN), own | {"may_delete", "confirms_password"})

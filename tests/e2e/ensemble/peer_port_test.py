@@ -16,7 +16,7 @@ from harness.protobuf import field, varint
 
 CHANNEL = "/pando.internal.v1.PeerService/Channel"
 INSTALL = "/pando.internal.v1.PeerService/Install"
-MACHINE_VERSION = 15
+MACHINE_VERSION = 16
 PROTOCOL = 3
 VOTER = 1
 FRAME_BYTES_MAX = 8 << 20
@@ -293,6 +293,7 @@ class PeerPort(harness.TestCase):
         second.stop()
         second.data_dir.rename(second.folder / "its-own")
         third.servers[2].data_dir.rename(second.data_dir)
+        second.flags = [flag for flag in second.flags if "--cluster-id" not in flag]
         second.spawn()
         called = "refused a server reason=WRONG_CLUSTER"
         caller = "server 2 refuses this one: WRONG_CLUSTER"

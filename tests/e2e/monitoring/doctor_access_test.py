@@ -59,7 +59,7 @@ class Access(DoctorCase):
         server.pando(*admin, "namespace", "grant", "/shop",
                      f"digest:{shared_server.digest('shop:secret')}", "write")
         self.expect({}, server, "access", *admin)
-        server.pando(*admin, "create", "/open")
+        server.pando(*admin, "create", "/open", "--acl=world:anyone:cdrwa")
         self.expect({"plaintext-port": [1], "open-nodes": []}, server, "access", *admin)
         server.pando(*admin, "rm", "/open")
         for port in "client", "peer":

@@ -73,7 +73,7 @@ export function aclTab(path, refresh) {
   const show = async ({ access }) => {
     try {
       const read = await get("nodes", path, { acl: "" });
-      const about = muted("Children do not inherit these permissions.");
+      const about = muted("New children get a copy of these permissions. Existing children keep their own.");
       const change = button("Edit", () => edit(path, read, refresh), { key: "e" });
       fill(
         element,

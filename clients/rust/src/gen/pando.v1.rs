@@ -109,8 +109,8 @@ pub struct Identity {
     #[prost(string, tag = "2")]
     pub id: ::prost::alloc::string::String,
 }
-/// Permissions of one identity on a node. A node's ACL is a list of entries; children do not inherit
-/// it.
+/// Permissions of one identity on a node. A node's ACL is a list of entries. It does not apply to
+/// the node's children, but one that is created without an ACL gets a copy of it.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct AclEntry {
     /// Bitwise OR of Permission values.
@@ -1428,7 +1428,8 @@ pub mod cluster_service_client {
         }
         /// Streams a backup: the whole replicated state at one revision, as input for `pando snapshot  restore`.
         /// Errors: OVERLOADED (too many concurrent backups, or the store had to reopen), TIMEOUT (after 10
-        /// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or if LINEARIZABLE).
+        /// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or the server does not serve, and
+        /// the consistency is not LOCAL).
         /// Ordering: chunks arrive in order of offset. The backup is no older than what this server had
         /// applied when the request arrived; see RequestHeader.consistency and min_revision. Writes
         /// continue during the backup and are not part of it.
@@ -2128,7 +2129,8 @@ pub struct CreateRequest {
     /// Time to live of a TTL node, from 1 to 2^40 - 1. 0 for every other kind.
     #[prost(int64, tag = "6")]
     pub ttl_ms: i64,
-    /// ACL of the node. Empty: all permissions for everyone.
+    /// ACL of the node. Empty: a copy of the parent's, with entries for the caller if it could not
+    /// use the node otherwise. The top node of a namespace then gets all permissions for everyone.
     #[prost(message, repeated, tag = "7")]
     pub acl: ::prost::alloc::vec::Vec<AclEntry>,
     /// Creates missing ancestors as persistent nodes with null data and the same ACL.
@@ -2332,7 +2334,7 @@ pub struct WalkEntry {
     /// Present if requested.
     #[prost(message, repeated, tag = "4")]
     pub acl: ::prost::alloc::vec::Vec<AclEntry>,
-    /// Set by Walk, unless the server is too old. Not set in the initial state of a watch.
+    /// Set by Walk. Not set in the initial state of a watch.
     #[prost(enumeration = "NodeKind", tag = "5")]
     pub kind: i32,
     /// For a TTL node in a Walk.
@@ -2651,8 +2653,9 @@ pub struct WatchEvent {
     #[prost(message, optional, tag = "4")]
     pub stat: ::core::option::Option<Stat>,
     /// Data after the change, if a matching target requested it. Absent if the data is null or was not
-    /// requested, or if the node was deleted. If a transaction changes a node's ACL several times,
-    /// only the last of these events has the data.
+    /// requested, if the node was deleted, or if the caller may not read a new child of the target.
+    /// If a transaction changes a node's ACL several times, only the last of these events has the
+    /// data.
     #[prost(bytes = "vec", optional, tag = "5")]
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
@@ -3751,10 +3754,10 @@ pub struct ListChangesResponse {
     /// The same as a time, in milliseconds since 1970. 0: no change was ever dropped.
     #[prost(int64, tag = "5")]
     pub oldest_time_ms: i64,
-    /// As in the request, unless the server is too old to know that field and those after it.
+    /// As in the request.
     #[prost(bool, tag = "6")]
     pub newest_first: bool,
-    /// The size of this server's change log, beyond which it drops changes. 0: the server is too old.
+    /// The size of this server's change log, beyond which it drops changes.
     #[prost(int64, tag = "7")]
     pub log_bytes_max: i64,
 }

@@ -88,7 +88,8 @@ type ClusterServiceClient interface {
 	// Streams a backup: the whole replicated state at one revision, as input for `pando snapshot
 	// restore`.
 	// Errors: OVERLOADED (too many concurrent backups, or the store had to reopen), TIMEOUT (after 10
-	// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or if LINEARIZABLE).
+	// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or the server does not serve, and
+	// the consistency is not LOCAL).
 	// Ordering: chunks arrive in order of offset. The backup is no older than what this server had
 	// applied when the request arrived; see RequestHeader.consistency and min_revision. Writes
 	// continue during the backup and are not part of it.
@@ -407,7 +408,8 @@ type ClusterServiceServer interface {
 	// Streams a backup: the whole replicated state at one revision, as input for `pando snapshot
 	// restore`.
 	// Errors: OVERLOADED (too many concurrent backups, or the store had to reopen), TIMEOUT (after 10
-	// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or if LINEARIZABLE).
+	// minutes), BEHIND, NO_LEADER (the ensemble is not formed yet; or the server does not serve, and
+	// the consistency is not LOCAL).
 	// Ordering: chunks arrive in order of offset. The backup is no older than what this server had
 	// applied when the request arrived; see RequestHeader.consistency and min_revision. Writes
 	// continue during the backup and are not part of it.

@@ -757,8 +757,8 @@ func (x *Identity) GetId() string {
 	return ""
 }
 
-// Permissions of one identity on a node. A node's ACL is a list of entries; children do not inherit
-// it.
+// Permissions of one identity on a node. A node's ACL is a list of entries. It does not apply to
+// the node's children, but one that is created without an ACL gets a copy of it.
 type AclEntry struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Bitwise OR of Permission values.

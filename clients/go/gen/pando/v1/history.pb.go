@@ -355,9 +355,9 @@ type ListChangesResponse struct {
 	OldestRevision int64 `protobuf:"varint,4,opt,name=oldest_revision,json=oldestRevision,proto3" json:"oldest_revision,omitempty"`
 	// The same as a time, in milliseconds since 1970. 0: no change was ever dropped.
 	OldestTimeMs int64 `protobuf:"varint,5,opt,name=oldest_time_ms,json=oldestTimeMs,proto3" json:"oldest_time_ms,omitempty"`
-	// As in the request, unless the server is too old to know that field and those after it.
+	// As in the request.
 	NewestFirst bool `protobuf:"varint,6,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
-	// The size of this server's change log, beyond which it drops changes. 0: the server is too old.
+	// The size of this server's change log, beyond which it drops changes.
 	LogBytesMax   int64 `protobuf:"varint,7,opt,name=log_bytes_max,json=logBytesMax,proto3" json:"log_bytes_max,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -306,7 +306,8 @@ type CreateRequest struct {
 	Sequential bool `protobuf:"varint,5,opt,name=sequential,proto3" json:"sequential,omitempty"`
 	// Time to live of a TTL node, from 1 to 2^40 - 1. 0 for every other kind.
 	TtlMs int64 `protobuf:"varint,6,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
-	// ACL of the node. Empty: all permissions for everyone.
+	// ACL of the node. Empty: a copy of the parent's, with entries for the caller if it could not
+	// use the node otherwise. The top node of a namespace then gets all permissions for everyone.
 	Acl []*AclEntry `protobuf:"bytes,7,rep,name=acl,proto3" json:"acl,omitempty"`
 	// Creates missing ancestors as persistent nodes with null data and the same ACL.
 	CreateParents bool `protobuf:"varint,8,opt,name=create_parents,json=createParents,proto3" json:"create_parents,omitempty"`
@@ -1207,7 +1208,7 @@ type WalkEntry struct {
 	Stat *Stat `protobuf:"bytes,3,opt,name=stat,proto3" json:"stat,omitempty"`
 	// Present if requested.
 	Acl []*AclEntry `protobuf:"bytes,4,rep,name=acl,proto3" json:"acl,omitempty"`
-	// Set by Walk, unless the server is too old. Not set in the initial state of a watch.
+	// Set by Walk. Not set in the initial state of a watch.
 	Kind NodeKind `protobuf:"varint,5,opt,name=kind,proto3,enum=pando.v1.NodeKind" json:"kind,omitempty"`
 	// For a TTL node in a Walk.
 	TtlMs         int64 `protobuf:"varint,6,opt,name=ttl_ms,json=ttlMs,proto3" json:"ttl_ms,omitempty"`
@@ -2610,8 +2611,9 @@ type WatchEvent struct {
 	// Stat after the change; for a deleted node, its last Stat.
 	Stat *Stat `protobuf:"bytes,4,opt,name=stat,proto3" json:"stat,omitempty"`
 	// Data after the change, if a matching target requested it. Absent if the data is null or was not
-	// requested, or if the node was deleted. If a transaction changes a node's ACL several times,
-	// only the last of these events has the data.
+	// requested, if the node was deleted, or if the caller may not read a new child of the target.
+	// If a transaction changes a node's ACL several times, only the last of these events has the
+	// data.
 	Data          []byte `protobuf:"bytes,5,opt,name=data,proto3,oneof" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
