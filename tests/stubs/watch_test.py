@@ -115,7 +115,7 @@ class EachWatch:
         self.assertLessEqual(max(part.ByteSize() for part in [*parts, last]), 3 * MIB)
 
     def test_initial_state_has_an_own_ephemeral_node_that_is_unreadable(self):
-        in_session = self.open_session()[1]
+        in_session = self.open_session()[1].as_user("ann:a")
         own = f"{self.path}/own"
         in_session.ask("Tree.Create", path=own, data=b"secret", acl=NOBODY_READS,
                        kind="NODE_KIND_EPHEMERAL")
