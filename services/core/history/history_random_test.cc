@@ -69,17 +69,29 @@ class RandomHistory : public HistoryFixture {
     return acl::MaySee(*machine_.namespaces(), change, caller) &&
            acl::Allows(*change.acl, model::kRead, caller) &&
            Get(change.path, caller).error.reason != model::Reason::kPermissionDenied &&
-           LastAclAllows(change, caller);
+           LaterAclsAllow(change.path, change.revision, caller);
   }
-  // Returns false if the change's node was deleted later, with an ACL that does not let `caller`
-  // read it.
-  bool LastAclAllows(const model::Change& change, const Identities& caller) const {
+  // Checks the node that was at `path` at `revision`, and while no node is there, its ancestors.
+  bool LaterAclsAllow(std::string_view path, model::Revision revision,
+                      const Identities& caller) const {
+    if (!LastAclAllows(path, revision, caller)) return false;
+    const model::Acl* const present = machine_.AclOf(path);
+    if (present != nullptr) return acl::Allows(*present, model::kRead, caller);
+    if (LaterAclsAllow(model::ParentPath(path), revision, caller)) return true;
+    ++outcomes_["hidden by an ancestor"];
+    return false;
+  }
+  // Returns false if the node was deleted later, with a changed ACL that does not let `caller` read
+  // it.
+  bool LastAclAllows(std::string_view path, model::Revision revision,
+                     const Identities& caller) const {
     for (const auto& batch : batches_) {
       for (const model::Change& later : batch->changes) {
-        if (later.kind != model::ChangeKind::kDeleted || later.revision < change.revision ||
-            later.path != change.path) {
+        if (later.kind != model::ChangeKind::kDeleted || later.revision < revision ||
+            later.path != path) {
           continue;
         }
+        if (later.stat.acl_version == 0) return true;
         auto dropped = log_->kept()->dropped;
         if (later.revision <= dropped[later.space] || acl::Allows(*later.acl, model::kRead, caller))
           return true;
@@ -180,7 +192,7 @@ TEST(HistoryRandomTest, AnswersAreTrueOrRefused) {
   }
   for (const char* outcome : {"get OK", "get NO_NODE", "get COMPACTED", "get PERMISSION_DENIED",
                               "list OK", "list PERMISSION_DENIED", "list beyond other shares",
-                              "list in pages", "hidden by the last ACL"}) {
+                              "list in pages", "hidden by the last ACL", "hidden by an ancestor"}) {
     EXPECT_GE(outcomes[outcome], 30) << outcome;
   }
   EXPECT_EQ(outcomes["get COMPACTED within the log"], 0);
