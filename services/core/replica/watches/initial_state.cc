@@ -249,7 +249,9 @@ InitialState::Cover InitialState::Covers(std::string_view path, bool readable, b
     cover.with_data = cover.with_data || (with_data.value_or(false) && readable);
   };
   if (parent_readable && path != "/") add(Find(model::ParentPath(path), Kind::kChildren));
-  if (readable || (owner && owner == session_)) add(Find(path, Kind::kNode));
+  const bool is_own = owner && owner == session_;
+  if (readable || is_own) add(Find(path, Kind::kNode));
+  if (is_own) add(Find(path, Kind::kSubtree));
   if (!readable) return cover;
   for (std::string_view above = path; above != "/"; above = model::ParentPath(above)) {
     add(Find(above, Kind::kSubtree));
