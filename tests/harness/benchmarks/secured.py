@@ -19,6 +19,7 @@ class Pando(systems.Pando):
         self.certs = files = certs.Certs(folder / "certs", "127.0.0.1")
         super().__init__(folder, *files.server_flags(), *files.peer_flags(), "--http-tls=off",
                          count=count)
+        self.ensemble.client_flags = list(files.client_flags())
         self.client_flags = (*files.client_flags(), "--auth", CREDENTIAL)
         self.secure: dict[str, str] = {}
         for server, port in zip(self.servers.values(), free_ports(count), strict=True):
