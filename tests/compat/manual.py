@@ -74,6 +74,8 @@ class Manual(harness.TestCase):
         jaas.write_text("Server { org.apache.zookeeper.server.auth.DigestLoginModule required "
                         'user_kafka="secret"; };\n')
         options = [f"-Djava.security.auth.login.config={jaas}",
+                   "-Dzookeeper.authProvider.1="
+                   "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
                    "-Dzookeeper.sessionRequireClientSASLAuth=true"]
         self.machine.close()
         self.machine.java = [*self.machine.java, "-Dzookeeper.log.dir=logs", *options]
