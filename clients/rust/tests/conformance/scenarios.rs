@@ -455,11 +455,15 @@ async fn waiting_for_locks() {
     let mut world = World::new().await;
     let holder = world.connect(world.options()).await;
     let session = world.connect(world.options()).await;
-    let name = format!("{}/lock", world.root);
-    let held = lock(&holder, &name, None).await.unwrap();
+    // Hundreds of calls for one place would compete for it, which this test is not about.
+    let names: Vec<_> = (0..50).map(|i| format!("{}/lock-{i}", world.root)).collect();
+    let mut held = Vec::new();
+    for name in &names {
+        held.push(lock(&holder, name, None).await.unwrap());
+    }
     let own = lock(&session, &format!("{}/own", world.root), None).await.unwrap();
     let mut calls = JoinSet::new();
-    for _ in 0..1100 {
+    for name in names.iter().cycle().take(1100) {
         let (session, name) = (session.with_timeout(20 * SECOND), name.clone());
         calls.spawn(async move { lock(&session, &name, None).await });
     }
@@ -472,7 +476,9 @@ async fn waiting_for_locks() {
     unlock(&session, &own).await.unwrap();
     released.next().await.unwrap().unwrap();
     took(began, 0, 5000);
-    unlock(&holder, &held).await.unwrap();
+    for one in &held {
+        unlock(&holder, one).await.unwrap();
+    }
     for acquired in calls.join_all().await {
         acquired.unwrap();
     }

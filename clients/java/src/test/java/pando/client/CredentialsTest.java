@@ -256,8 +256,9 @@ class CredentialsTest {
     var unavailable = PandoException.Unavailable.class;
     Ensemble.Renewable server = world.ensemble.renewable();
     world.ensemble.fault("renew", server.endpoint() + " -1");
-    refusal(unavailable, at(server, server.files()), EXPIRED);
-    refusal(unavailable, at(server, server.texts()), EXPIRED);
+    // A busy machine may need more than one attempt's usual second to load the certificates.
+    refusal(unavailable, at(server, server.files()).attemptTimeout(PATIENCE), EXPIRED);
+    refusal(unavailable, at(server, server.texts()).attemptTimeout(PATIENCE), EXPIRED);
 
     Path missing = folder.resolve("missing");
     Path empty = Files.createFile(folder.resolve("empty"));

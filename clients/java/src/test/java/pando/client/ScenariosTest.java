@@ -464,11 +464,12 @@ class ScenariosTest {
   void waitingForLocks() throws Throwable {
     Session holder = world.connect();
     Session session = world.connect();
-    String name = world.root + "/lock";
-    LockResponse held = lock(holder, name).join();
+    // Hundreds of calls for one place would compete for it, which this test is not about.
+    var names = IntStream.range(0, 50).mapToObj(i -> world.root + "/lock-" + i).toList();
+    var held = names.stream().map(name -> lock(holder, name).join()).toList();
     LockResponse own = lock(session, world.root + "/own").join();
     Tree patient = session.within(ms(20_000));
-    var calls = Stream.generate(() -> lock(patient, name)).limit(1100).toList();
+    var calls = IntStream.range(0, 1100).mapToObj(i -> lock(patient, names.get(i % 50))).toList();
     takes(
         0,
         5000,
@@ -485,7 +486,7 @@ class ScenariosTest {
       assertEquals("OVERLOADED", error.reason());
       assertTrue(error.retriable());
     }
-    unlock(holder, held);
+    held.forEach(one -> unlock(holder, one));
     refused.get(false).forEach(CompletableFuture::join);
   }
 
