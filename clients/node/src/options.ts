@@ -58,7 +58,7 @@ export interface Options {
   identitiesFile?: string;
   /** In place of `identities`: is asked whenever `identitiesFile` would be read. */
   identitiesCallback?: () => readonly string[] | Promise<readonly string[]>;
-  /** The ACL of nodes that are created without one. Default: all permissions for everyone. */
+  /** The ACL of nodes that are created without one. Default: that of the node's parent. */
   defaultAcl?: Acl;
   /** What `pando session ls` shows for the session, such as "billing on host-7". */
   name?: string;

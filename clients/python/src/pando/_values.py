@@ -37,7 +37,7 @@ def to_acl(acl: Acl) -> list[common.AclEntry]:
     for item in [acl] if isinstance(acl, str) else acl:
         if isinstance(item, str):
             text = _END_OF_ENTRY.sub("\\1\0", item.lstrip("\ufeff").strip())
-            # Blank text is an error. Treated as an absent ACL, it would open the node to everyone.
+            # Blank text is an error. Treated as an absent ACL, it could open the node to everyone.
             entries.extend(map(_parse_entry, text.removesuffix("\0").split("\0")))
         else:
             entries.append(item)

@@ -188,7 +188,7 @@ class Options:
     # like that of `tls`, and also after a denial. If its answer is new, the session reconnects.
     # None: those of the profile, if there is one.
     identities: Sequence[str] | Callable[[], Sequence[str]] | None = field(default=None, repr=False)
-    # The ACL of nodes that are created without one, such as "auth::cdrwa". Empty: open to all.
+    # The ACL of nodes that are created without one, such as "auth::cdrwa". Empty: inherited.
     default_acl: Acl = field(default=(), repr=False)
     # What `pando session ls` shows for the session, such as "billing on host-7".
     name: str = ""
