@@ -41,7 +41,8 @@ std::vector<std::string> PropertiesOfZooKeeper(const std::filesystem::path& proc
 
 std::set<std::string> EffectsOf(const migration::Configuration& configuration) {
   std::set<std::string> effects;
-  for (const auto& [name, value] : configuration.settings) effects.insert(name + "=" + value);
+  for (const auto& [name, value] : configuration.settings)
+    effects.insert(absl::StrCat(name, "=", value));
   for (const migration::Difference& one : configuration.replaced.differences)
     effects.insert(one.name);
   return effects;

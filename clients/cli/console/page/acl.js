@@ -73,7 +73,7 @@ export function aclTab(path, refresh) {
   const show = async ({ access }) => {
     try {
       const read = await get("nodes", path, { acl: "" });
-      const about = muted("New children get a copy of these permissions. Existing children keep their own.");
+      const about = muted("A new child gets a copy of these permissions.");
       const change = button("Edit", () => edit(path, read, refresh), { key: "e" });
       fill(
         element,

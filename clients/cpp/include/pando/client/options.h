@@ -78,7 +78,7 @@ struct Options {
   // thread, use Session::Events.
   std::function<void(SessionEvent)> on_event;
   // ACL of the nodes that are created without one, as in acl.h: {"auth::cdrwa", "world:anyone:r"}.
-  // Empty: all permissions for everyone.
+  // Empty: that of the node's parent.
   std::vector<std::string> default_acl = {};
   // With `tls`: called on a background thread before each connection, for certificates that are
   // renewed. If it returns nullopt, or texts that cannot be used, the last good ones are used.
