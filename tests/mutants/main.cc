@@ -64,6 +64,8 @@ constexpr Hunt kHunts[] = {
     {Mutant::kRivalGoesOn, "rival-goes-on", 100, Kind::kSuccessions},
     {Mutant::kCopyReplacesOriginal, "copy-replaces-original", 40, Kind::kSuccessions},
     {Mutant::kUnfinishedCounts, "unfinished-counts", 100, Kind::kSuccessions},
+    {Mutant::kRolesFromFlags, "roles-from-flags", 40, Kind::kSuccessions},
+    {Mutant::kRemovalForgotten, "removal-forgotten", 40, Kind::kSuccessions},
     {Mutant::kReadBeforeReplay, "read-before-replay", 20},
     {Mutant::kReadBeforeNoop, "read-before-noop", 300},
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},

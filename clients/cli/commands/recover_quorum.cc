@@ -46,7 +46,9 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
   const absl::StatusOr<RecoveryPlan> plan = FetchRecoveryPlan(globals, *declared_lost);
   if (!plan.ok()) return plan.status();
   PANDO_RETURN_IF_ERROR(doctor::CheckServersHaveWithdrawals(globals.Connect(), globals.profile));
-  std::fputs(RecoveryPlanText(*plan).c_str(), stderr);
+  std::string text = RecoveryPlanText(*plan);
+  if (!plan->has_leader) text += PromotionText(plan->servers.at(plan->survivor));
+  std::fputs(text.c_str(), stderr);
   if (!arguments.yes) PANDO_RETURN_IF_ERROR(ConfirmRecovery(globals, *declared_lost, *plan));
 
   const Connection connection = globals.ConnectWithoutRoot();

@@ -32,20 +32,26 @@ struct RestoreArguments {
   bool yes = false;
 };
 
-absl::StatusOr<RestorePlan> FetchRestorePlan(const Globals& globals,
-                                             const RestoreArguments& arguments) {
+absl::StatusOr<RestorePlan> PlanOfArguments(const Connection& connection, const Survey& survey,
+                                    const RestoreArguments& arguments,
+                                    const model::Membership& saved) {
   const absl::StatusOr<std::set<int64_t>> lost = ParseLostServers(arguments.lost);
   if (!lost.ok()) return lost.status();
-  const Connection connection = globals.ConnectWithoutRoot();
-  const absl::StatusOr<Survey> survey = TakeSettledSurvey(connection);
-  if (!survey.ok()) return survey.status();
-  return PlanRestore(*survey, connection.options().endpoints, *lost);
+  return PlanRestore(survey, connection.options().endpoints, *lost, saved);
 }
 
 // Returns 0 if neither the servers' data nor their configuration names an ensemble.
 uint64_t IntendedCluster(const RestorePlan& plan) {
   return plan.cluster() != 0 ? plan.cluster()
                              : plan.servers.at(plan.first).status.server().configured_cluster_id();
+}
+
+// Returns no members if the backup is of another ensemble than `cluster`.
+absl::StatusOr<model::Membership> ReadSavedMembers(const BackupSource& backup, uint64_t cluster) {
+  const absl::StatusOr<Ancestry> ancestry =
+      ReadAncestry([&](const TakeBytes& take) { return backup.Read(take); });
+  if (!ancestry.ok()) return base::Annotate(ancestry.status(), backup.name());
+  return AreRelated(ancestry->cluster.value(), cluster) ? ancestry->members : model::Membership();
 }
 
 std::set<int64_t> RestoredServers(const RestorePlan& plan) {
@@ -79,6 +85,11 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
     absl::StrAppend(&text, "- The restored ensemble will not have ", ServersText(plan.left_out),
                     " of --initial-cluster, which no endpoint names.\n");
   }
+  if (!plan.missing_voters.empty()) {
+    absl::StrAppend(&text, "- The restored ensemble will have FEWER VOTERS than the backup's, "
+                    "because there is no answer from ", ServersText(plan.missing_voters), ".\n");
+  }
+  text += PromotionText(plan.servers.at(plan.first));
   if (!AreRelated(source, IntendedCluster(plan))) {
     absl::StrAppend(&text, "- The backup is of ANOTHER ensemble, ", ClusterIdText(source), ".\n");
   }
@@ -141,24 +152,33 @@ absl::Status CheckAllEmpty(const RestorePlan& plan) {
 absl::Status RunRestore(const Globals& globals, const RestoreArguments& arguments) {
   const Format format = globals.FormatOr(Format::kTable);
   FindRcloneConfig(arguments.from, globals.profile);
-  const absl::StatusOr<RestorePlan> plan = FetchRestorePlan(globals, arguments);
+  const Connection connection = globals.ConnectWithoutRoot();
+  const absl::StatusOr<Survey> survey = TakeSettledSurvey(connection);
+  if (!survey.ok()) return survey.status();
+  // This first plan finds the ensemble whose backup is needed.
+  absl::StatusOr<RestorePlan> plan = PlanOfArguments(connection, *survey, arguments, {});
   if (!plan.ok()) return plan.status();
   if (arguments.if_empty && plan->cluster() != 0) {
     PrintRestored(format, plan->cluster(), {});
     return absl::OkStatus();
   }
   if (arguments.if_empty) PANDO_RETURN_IF_ERROR(CheckAllEmpty(*plan));
-  const Connection connection = globals.ConnectWithoutRoot();
   const RestoreTarget target = {IntendedCluster(*plan), doctor::AskFounding(connection, *plan)};
   const absl::StatusOr<BackupSource> backup = BackupSource::Open(arguments.from, target);
   if (!backup.ok()) return backup.status();
+  const absl::StatusOr<model::Membership> saved = ReadSavedMembers(*backup, target.cluster);
+  if (!saved.ok()) return saved.status();
+  plan = PlanOfArguments(connection, *survey, arguments, *saved);
+  if (!plan.ok()) return plan.status();
   const auto warnings = doctor::WarnOfRestore(connection, globals.profile, *plan, target, *backup);
   if (!warnings.ok()) return warnings.status();
   std::fputs((RestorePlanText(*plan, *backup) + *warnings).c_str(), stderr);
   if (!arguments.yes && !arguments.if_empty)
     PANDO_RETURN_IF_ERROR(Confirm("\nRestore this backup?"));
   // The plan is fetched again, because the download and the confirmation may have taken minutes.
-  const absl::StatusOr<RestorePlan> now = FetchRestorePlan(globals, arguments);
+  const absl::StatusOr<Survey> again = TakeSettledSurvey(connection);
+  if (!again.ok()) return again.status();
+  const absl::StatusOr<RestorePlan> now = PlanOfArguments(connection, *again, arguments, *saved);
   if (!now.ok()) return now.status();
   if (!now->HasSameServers(*plan)) {
     return absl::FailedPreconditionError(

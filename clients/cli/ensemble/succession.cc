@@ -75,6 +75,11 @@ absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string
   return ids;
 }
 
+std::string PromotionText(const Survey::Answer& source) {
+  if (RowOf(source.status, source.id()).role() != v1::SERVER_ROLE_LEARNER) return "";
+  return absl::StrCat("- Server ", source.id(), " is a learner, and becomes a voter.\n");
+}
+
 absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection) {
   const std::chrono::milliseconds timeout = connection.options().timeout;
   const auto deadline = Connection::Clock::now() + SuccessionSteps::kFinishWithinMin + 2 * timeout;

@@ -17,6 +17,9 @@ namespace pando::cli {
 // Parses the values of --lost.
 absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string>& words);
 
+// Returns the line of a plan which says that `source` gets a vote, or "" if it has one.
+std::string PromotionText(const Survey::Answer& source);
+
 // Takes a survey. If a server has an unfinished successor, it first waits for that to end.
 absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection);
 

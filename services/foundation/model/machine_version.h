@@ -54,6 +54,8 @@ inline constexpr uint32_t kReleasedClaimVersion = 14;
 
 // Keeps the data that a transaction has read with its reply, so that a retry gets it too.
 inline constexpr uint32_t kKeptDataVersion = 15;
+// The same version adds Membership::retired.
+inline constexpr uint32_t kRetiredStoragesVersion = 15;
 
 inline constexpr uint32_t kNewestVersion = kKeptDataVersion;
 

@@ -45,6 +45,8 @@ enum class Mutant : uint8_t {
   kRivalGoesOn,
   kCopyReplacesOriginal,
   kUnfinishedCounts,
+  kRolesFromFlags,
+  kRemovalForgotten,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

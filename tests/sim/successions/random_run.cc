@@ -47,6 +47,7 @@ class RandomRun {
   void InterruptRestore();
   void Rehearse();
   void MountOldVolume();
+  void LoseAllVolumes();
   // These scenarios can begin in any state.
   void Restore();
   void LoseMajority();
@@ -67,12 +68,14 @@ SuccessionTotals RandomRun::Run() {
   for (uint64_t round = rng_.Between(2, 4); round > 0; --round) {
     world_.SetWriting(rng_.Chance(700));
     if (rng_.Chance(400)) KeepVolume(AnyHost());
-    const uint64_t opening = rng_.Below(8);
+    const uint64_t opening = rng_.Below(11);
     if (opening == 0) MissRestore();
     if (opening == 1) Rehearse();
     if (opening == 2) MountOldVolume();
     if (opening == 3) InterruptRestore();
-    for (uint64_t step = rng_.Between(opening < 4 ? 0 : 1, 4); step > 0; --step) {
+    if (opening == 4 && options_.has_id) LoseAllVolumes();
+    if (opening == 5) world_.RemoveServerWhileItJoins();
+    for (uint64_t step = rng_.Between(opening < 6 ? 0 : 1, 4); step > 0; --step) {
       const uint64_t kind = rng_.Below(10);
       kind < 4 ? Restore() : kind < 6 ? LoseMajority() : StrikeHost();
       if (rng_.Chance(300)) world_.SetWriting(rng_.Chance(700));
@@ -171,6 +174,12 @@ void RandomRun::MountOldVolume() {
   const SimServer::Image& image = old_volumes_[rng_.Below(old_volumes_.size())];
   if (world_.MountOldVolume(image)) ++totals_.old_volumes;
   world_.RunFor(std::chrono::seconds(4));
+}
+
+void RandomRun::LoseAllVolumes() {
+  for (uint64_t restores = rng_.Below(3); restores > 0; --restores) RunCommand({.restores = true});
+  world_.WriteAt(AnyHost());
+  world_.RestoreOnEmptyVolumes(AnyHost());
 }
 
 void RandomRun::Restore() {

@@ -51,14 +51,15 @@ void World::Trace(const std::string& line) const {
 }
 
 World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
-                                model::ServerId advertised_host) {
+                                model::ServerId advertised_host,
+                                const std::function<void(SimServerOptions*)>& adjust) {
   Volume* const volume = volumes_.emplace_back(std::make_unique<Volume>()).get();
   SimServerOptions options{.id = model::ServerId(id),
                            .initial = {model::ServerId(1), model::ServerId(2), model::ServerId(3)}};
   options.needs_bootstrap = options_.has_id;
   if (options_.has_id) options.cluster = kConfiguredId;
   options.network = &network_;
-  options.wall_offset = hosts_.at(id).clock_error;
+  if (hosts_.contains(id)) options.wall_offset = hosts_.at(id).clock_error;
   options.host = host;
   options.advertised_host = advertised_host;
   options.restart_time = milliseconds(50);
@@ -72,6 +73,7 @@ World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
                          event));
     };
   }
+  if (adjust) adjust(&options);
   volume->server = std::make_unique<SimServer>(&schedule_, base::Rng(rng_.Next()), options);
   return volume;
 }
@@ -102,6 +104,7 @@ void World::RunFor(base::Duration duration) {
   while (schedule_.now() < end) {
     schedule_.RunFor(std::min<base::Duration>(kCheckInterval, end - schedule_.now()));
     CheckUndisturbed();
+    CheckRoles();
   }
 }
 
@@ -202,6 +205,67 @@ void World::Move(uint64_t id) {
 void World::RemoveMember(uint64_t at, uint64_t id) {
   Trace(absl::StrCat("the operator removes member ", id, " at server ", at));
   Ask(at, {.body = io::Administer{io::RemoveMember{model::ServerId(id)}}});
+}
+
+void World::RestoreOnEmptyVolumes(uint64_t joiner) {
+  Trace(absl::StrCat("all hosts get empty volumes, and host ", joiner, " has --join"));
+  for (auto& [path, write] : acknowledged_) write.may_be_destroyed = true;
+  guarded_.clear();
+  std::map<uint64_t, SimServerOptions> usual_flags;
+  for (auto& [id, host] : hosts_) {
+    PowerOff(id);
+    host.volume = NewVolume(id, host.number, {}, [&](SimServerOptions* flags) {
+      usual_flags[id] = *flags;
+      std::erase(flags->initial, model::ServerId(joiner));
+      if (id == joiner) flags->join = std::exchange(flags->initial, {});
+    });
+  }
+  for (const auto& [id, host] : hosts_) PowerOn(id);
+  RunFor(seconds(1));
+  Start({.restores = true});
+  AwaitCommands();
+  if (!AwaitWhole(kSettleTimeMax)) FailInvariant("rule 4: the restore has not brought back all votes");
+  for (const auto& [id, flags] : usual_flags) {
+    PowerOff(id);
+    server(id).Configure(flags);
+    PowerOn(id);
+    AwaitWhole(kSettleTimeMax);
+  }
+}
+
+void World::RemoveServerWhileItJoins() {
+  constexpr uint64_t kId = kHosts + 1;
+  Trace("a fourth server joins, and fails at once");
+  SimServer& joiner =
+      *NewVolume(kId, model::ServerId(++last_host_), {}, [this](SimServerOptions* flags) {
+         flags->initial.clear();
+         for (const auto& [id, host] : hosts_) flags->join.push_back(host.number);
+       })->server;
+  const auto is_listed = [this] {
+    return std::ranges::any_of(hosts_, [this](const auto& host) {
+      return server(host.first).replica().raft().membership().Find(model::ServerId(kId)) != nullptr;
+    });
+  };
+  joiner.Start();
+  const base::Instant end = schedule_.now() + kSettleTimeMax;
+  while (!is_listed()) {
+    if (!schedule_.Step(end)) FailInvariant("the fourth server has not been added");
+  }
+  joiner.LosePower();
+  do {
+    RunFor(seconds(1));
+    RemoveMember(1, kId);
+  } while (!AwaitWhole(seconds(1)) || is_listed());
+  removed_.insert(joiner.storage());
+  for (const auto& [id, host] : hosts_) {
+    PowerOff(id);
+    PowerOn(id);
+    AwaitWhole(kSettleTimeMax);
+  }
+  Trace("the fourth server returns");
+  joiner.Start();
+  RunFor(seconds(3));
+  if (joiner.running()) joiner.Kill();
 }
 
 // --- Requests -----------------------------------------------------------------------------------
@@ -346,6 +410,19 @@ void World::CheckUndisturbed() {
   for (const auto& [id, host] : hosts_) guarded_.insert(host.volume);
   guarded_cluster_ = ClusterOf(server(1));
   guarded_from_ = commands_.size();
+}
+
+void World::CheckRoles() const {
+  for (const auto& [id, host] : hosts_) {
+    if (!server(id).running()) continue;
+    for (const model::Member& member : server(id).replica().raft().membership().members) {
+      const bool votes = member.role == model::Member::Role::kVoter || member.becomes_voter;
+      if (!votes && hosts_.contains(member.id.value()))
+        FailInvariant(absl::StrCat("rule 4: server ", member.id.value(), " has lost its vote"));
+      if (removed_.contains(member.storage))
+        FailInvariant(absl::StrCat("rule 4: the removed server ", member.id.value(), " is back"));
+    }
+  }
 }
 
 void World::CheckOneServes() const {

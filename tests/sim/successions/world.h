@@ -1,5 +1,5 @@
 // A World has three hosts with the servers of one --cluster-id, applications that write to any of
-// them, and an operator who restores and recovers them. It checks the three rules of a succession
+// them, and an operator who restores and recovers them. It checks the rules of a succession
 // (docs/protocols.md) while it runs, and ends the process if one is broken:
 //
 //   1. A server gives up an acknowledged write only for a command that had not ended when the write
@@ -8,12 +8,15 @@
 //      The commands that `pando doctor` names then bring all servers back.
 //   3. From a moment at which all three servers vote in one ensemble, until a command takes effect,
 //      none of them stops or gives up its data. Only the first server of a command is exempt.
+//   4. Every member is a voter, or is about to become one, as it was at the founding. A server that
+//      was removed does not become a member again by itself.
 //
 // Single-threaded. Deterministic: the same seed and calls give the same run.
 #ifndef PANDO_SIM_SUCCESSIONS_WORLD_H_
 #define PANDO_SIM_SUCCESSIONS_WORLD_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -75,6 +78,12 @@ class World {
   // The server restarts with its volume at an address that nobody knows.
   void Move(uint64_t id);
   void RemoveMember(uint64_t at, uint64_t id);
+  // All hosts restart on empty volumes, and the operator restores the backup. The host `joiner` has
+  // --join meanwhile, as if it had once been added and promoted.
+  void RestoreOnEmptyVolumes(uint64_t joiner);
+  // A fourth server joins, fails before it has got the membership, and is removed. It returns after
+  // all hosts have restarted. REQUIRES: IsWhole().
+  void RemoveServerWhileItJoins();
 
   // --- Commands ---------------------------------------------------------------------------------
 
@@ -120,7 +129,9 @@ class World {
     bool may_be_destroyed = false;
   };
 
-  Volume* NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host);
+  // `adjust` may change the server's flags.
+  Volume* NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host,
+                    const std::function<void(SimServerOptions*)>& adjust = nullptr);
   static model::ClusterId ClusterOf(const SimServer& server);
   void ApplyPartitions();
   void SendWrite(uint64_t id, const std::shared_ptr<std::optional<bool>>& outcome);
@@ -131,6 +142,7 @@ class World {
   // Returns true if `write` may be lost, because some command had not ended when it was sent.
   bool IsGivenUp(const Write& write, bool only_effective) const;
   void CheckUndisturbed();
+  void CheckRoles() const;
   void CheckOneServes() const;
   void CheckWrites() const;
   // Runs one command that brings the ensemble closer to being whole.
@@ -148,6 +160,9 @@ class World {
   std::vector<Volume*> clones_;
   std::set<model::ServerId> isolated_clones_;
   uint64_t last_host_ = 10;
+
+  // The storage ids of the servers that the operator has removed for good.
+  std::set<model::StorageId> removed_;
 
   SimServer::Image backup_;
   // The ctime of the root in the ensemble that was founded last, and in its successors.

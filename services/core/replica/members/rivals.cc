@@ -152,7 +152,7 @@ std::vector<model::Predecessor> Rivals::PredecessorsOfSuccessor() {
   const model::LogPosition end{ctx_.raft.last_term(), ctx_.LastKnown()};
   model::Predecessor replaced{.cluster = own->lineage.cluster,
                               .founded = own->founded,
-                              .members = ctx_.raft.membership(),
+                              .members = {ctx_.raft.membership().members},
                               .given_up = end,
                               .source = ctx_.options.storage,
                               .source_start = ctx_.options.start,

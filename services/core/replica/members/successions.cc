@@ -152,7 +152,10 @@ model::Succession Successions::Plan(const std::vector<model::Member>& additional
                          .random = ctx_.rng.Next()};
   std::vector<model::Member>& members = plan.members.members;
   for (const model::Member& one : additional_members) {
-    if (std::ranges::count(members, one.id, &model::Member::id) == 0) members.push_back(one);
+    if (std::ranges::count(members, one.id, &model::Member::id) != 0) continue;
+    members.push_back(one);
+    if (Is(model::Mutant::kRolesFromFlags))
+      members.back().becomes_voter = ctx_.options.initial_membership.Find(one.id) != nullptr;
   }
   std::erase_if(members, [this](const auto& member) { return member.id == ctx_.options.id; });
   for (model::Member& member : members) {
