@@ -204,7 +204,7 @@ void AddRestore(CommandLine* line) {
       ->type_name("ID,...");
   command
       ->add_option("--above", arguments->above,
-                   "Last revision of the lost ensemble, if that was restored too")
+                   "Last revision of the lost ensemble, if a clock is or was wrong")
       ->transform(Decimal())
       ->check(AtLeast(0))
       ->type_name("REVISION");

@@ -69,6 +69,10 @@ absl::StatusOr<RecoveryPlan> PlanBesideLeader(const Survey& survey, const Survey
   plan.cluster = member.cluster();
   plan.survivor = member.status.leader_id();
   plan.has_leader = true;
+  plan.is_below_rival = std::ranges::any_of(plan.servers, [&](const auto& rival) {
+    return rival.second.status.server().last_log_revision() >
+           member.status.server().last_log_revision();
+  });
   return plan;
 }
 
@@ -240,7 +244,12 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
   if (plan.has_leader) {
     return absl::StrCat("Cluster ", ClusterIdText(plan.cluster),
                         " has a leader, and goes on with its data and its sessions.\n\n",
-                        RivalsText(plan));
+                        RivalsText(plan),
+                        plan.is_below_rival
+                            ? "- Its FENCING TOKENS ARE LOWER than those of the data that is given "
+                              "up. If a program has used one of those,\n  save a backup afterwards "
+                              "and restore it, which raises them.\n"
+                            : "");
   }
   std::string text = absl::StrCat(
       "Cluster ", ClusterIdText(plan.cluster),

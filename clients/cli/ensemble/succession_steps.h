@@ -61,6 +61,8 @@ class SuccessionSteps {
   void OnResponse(const ServerCall& call, const absl::Status& status);
 
   Stage stage() const { return stage_; }
+  // Returns the id of the ensemble that the command has built or keeps, or 0 until it is known.
+  uint64_t successor() const { return successor_; }
   // Returns the id of the ensemble that the servers have now, or nullopt until the command ends.
   const std::optional<absl::StatusOr<uint64_t>>& result() const { return result_; }
   // Returns the error of a command that has waited for `waited` in its present stage.

@@ -47,6 +47,7 @@ enum class Mutant : uint8_t {
   kUnfinishedCounts,
   kRolesFromFlags,
   kRemovalForgotten,
+  kRevisionJumpsAddUp,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

@@ -9,7 +9,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/time.h"
 #include "model/ids.h"
 #include "model/lineage.h"
 #include "model/membership.h"
@@ -29,11 +28,6 @@ struct Damage {
 // An operator has ordered this server to become the only voter of its ensemble's successor. The
 // other members copy its state.
 struct Succession {
-  // Returns the revision above which the successor begins, if it is built from a state at
-  // `revision`.
-  Revision Base(Revision revision, base::WallTime now) const {
-    return std::max(above, revision + RevisionsSkippedAt(now));
-  }
   // Returns the term after which the successor begins. It is far above the old ensemble's term,
   // because a server without data may hear from the old leader just before it hears from the new
   // one.

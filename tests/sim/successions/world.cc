@@ -86,6 +86,8 @@ void World::Found() {
   }
   guarded_.clear();
   acknowledged_.clear();
+  acknowledged_revision_max_ = {};
+  handovers_.clear();
   foreign_ = founders_;
   for (const auto& [id, host] : hosts_) PowerOn(id);
   for (int attempt = 0; attempt < 5 && !AwaitWhole(seconds(1)); ++attempt) {
@@ -105,6 +107,7 @@ void World::RunFor(base::Duration duration) {
     schedule_.RunFor(std::min<base::Duration>(kCheckInterval, end - schedule_.now()));
     CheckUndisturbed();
     CheckRoles();
+    CheckHandovers();
   }
 }
 
@@ -292,6 +295,7 @@ void World::SendWrite(uint64_t id, const std::shared_ptr<std::optional<bool>>& o
         if (!reply.ok() || FoundingOf(*to) != founded_) return;
         Trace(absl::StrCat("server ", to->id().value(), " acknowledges ", path));
         acknowledged_[path] = {.sent = sent, .cluster = ClusterOf(*to)};
+        acknowledged_revision_max_ = std::max(acknowledged_revision_max_, reply.revision);
       });
 }
 
@@ -323,8 +327,12 @@ std::shared_ptr<SimCommand> World::Start(Command command) {
                                     }
                                     return servers;
                                   },
-                              .before_call = std::move(command.before_call),
                               .trace = [this](const std::string& line) { Trace(line); }};
+  options.before_call = [this, then = std::move(command.before_call)](SimCommand* running,
+                                                                      uint64_t number) {
+    if (number == 0 && running->steps()->order()) NoteHandover(*running);
+    if (then) then(running, number);
+  };
   if (command.restores) options.backup = backup_;
   for (const auto& [id, host] : hosts_) {
     const bool answers = server(id).running() && host.is_cut_off == command.is_cut_off;
@@ -410,6 +418,32 @@ void World::CheckUndisturbed() {
   for (const auto& [id, host] : hosts_) guarded_.insert(host.volume);
   guarded_cluster_ = ClusterOf(server(1));
   guarded_from_ = commands_.size();
+}
+
+void World::NoteHandover(const SimCommand& command) {
+  Handover handover{.command = &command, .revision = {}};
+  if (options_.clock_error_max == base::Duration(0)) handover.revision = acknowledged_revision_max_;
+  for (const auto& [id, answer] : command.steps()->servers()) {
+    const auto applied = static_cast<uint64_t>(answer.status.header().revision());
+    handover.revision = std::max(handover.revision, model::Revision(applied));
+  }
+  handovers_.push_back(std::move(handover));
+}
+
+void World::CheckHandovers() {
+  for (const auto& [id, host] : hosts_) {
+    if (handovers_.empty() || !Serves(id)) continue;
+    const machine::Machine& state = server(id).replica().machine();
+    const auto handover = std::ranges::find(handovers_, state.cluster().value(), [](const auto& one) {
+      return one.command->steps()->successor();
+    });
+    if (handover == handovers_.end()) continue;
+    if (state.applied() <= handover->revision) {
+      FailInvariant(absl::StrCat("rule 5: the revisions have fallen from ",
+                                 handover->revision.value(), " to ", state.applied().value()));
+    }
+    handovers_.erase(handover);
+  }
 }
 
 void World::CheckRoles() const {

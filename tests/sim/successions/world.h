@@ -10,6 +10,8 @@
 //      none of them stops or gives up its data. Only the first server of a command is exempt.
 //   4. Every member is a voter, or is about to become one, as it was at the founding. A server that
 //      was removed does not become a member again by itself.
+//   5. A successor begins above the revisions of the servers that its command has reached. If the
+//      clocks are right, it begins above those of all earlier writes.
 //
 // Single-threaded. Deterministic: the same seed and calls give the same run.
 #ifndef PANDO_SIM_SUCCESSIONS_WORLD_H_
@@ -129,6 +131,13 @@ class World {
     bool may_be_destroyed = false;
   };
 
+  // This is what the successor of a command owes to the ensembles before it. It is noted when the
+  // command orders the successor, and checked when that first serves.
+  struct Handover {
+    const SimCommand* command = nullptr;
+    model::Revision revision;
+  };
+
   // `adjust` may change the server's flags.
   Volume* NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host,
                     const std::function<void(SimServerOptions*)>& adjust = nullptr);
@@ -142,6 +151,8 @@ class World {
   // Returns true if `write` may be lost, because some command had not ended when it was sent.
   bool IsGivenUp(const Write& write, bool only_effective) const;
   void CheckUndisturbed();
+  void NoteHandover(const SimCommand& command);
+  void CheckHandovers();
   void CheckRoles() const;
   void CheckOneServes() const;
   void CheckWrites() const;
@@ -174,6 +185,8 @@ class World {
   bool is_writing_ = false;
   uint64_t writes_sent_ = 0;
   std::map<std::string, Write> acknowledged_;
+  model::Revision acknowledged_revision_max_;
+  std::vector<Handover> handovers_;
 
   // The volumes that the third rule protects at present, and the cluster id of their ensemble. The
   // commands from the index `guarded_from_` on were started after this protection began.
