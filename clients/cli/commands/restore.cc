@@ -79,7 +79,7 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
         plan.cluster() != 0
             ? ". A member gets the backup when the others reach it, unless it has newer writes.\n"
             : ". A member that returns with data keeps it, until you give it up as `pando doctor` "
-              "shows.\n");
+              "shows.\n  A majority of such members would SERVE BESIDE the restored ensemble.\n");
   }
   if (!plan.left_out.empty()) {
     absl::StrAppend(&text, "- The restored ensemble will not have ", ServersText(plan.left_out),

@@ -48,6 +48,7 @@ enum class Mutant : uint8_t {
   kRolesFromFlags,
   kRemovalForgotten,
   kRevisionJumpsAddUp,
+  kStrangerPrevails,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

@@ -46,6 +46,7 @@ class RandomRun {
   void MissRestore();
   void InterruptRestore();
   void Rehearse();
+  void RehearseBackup();
   void MountOldVolume();
   void LoseAllVolumes();
   // These scenarios can begin in any state.
@@ -68,14 +69,15 @@ SuccessionTotals RandomRun::Run() {
   for (uint64_t round = rng_.Between(2, 4); round > 0; --round) {
     world_.SetWriting(rng_.Chance(700));
     if (rng_.Chance(400)) KeepVolume(AnyHost());
-    const uint64_t opening = rng_.Below(11);
+    const uint64_t opening = rng_.Below(12);
     if (opening == 0) MissRestore();
     if (opening == 1) Rehearse();
     if (opening == 2) MountOldVolume();
     if (opening == 3) InterruptRestore();
     if (opening == 4 && options_.has_id) LoseAllVolumes();
     if (opening == 5) world_.RemoveServerWhileItJoins();
-    for (uint64_t step = rng_.Between(opening < 6 ? 0 : 1, 4); step > 0; --step) {
+    if (opening == 6) RehearseBackup();
+    for (uint64_t step = rng_.Between(opening < 7 ? 0 : 1, 4); step > 0; --step) {
       const uint64_t kind = rng_.Below(10);
       kind < 4 ? Restore() : kind < 6 ? LoseMajority() : StrikeHost();
       if (rng_.Chance(300)) world_.SetWriting(rng_.Chance(700));
@@ -167,6 +169,12 @@ void RandomRun::Rehearse() {
   if (rng_.Chance(300)) world_.ReplaceVolume(After(original), nullptr);
 }
 
+void RandomRun::RehearseBackup() {
+  const uint64_t dead = AnyHost();
+  world_.RehearseBackup(dead, rng_.Chance(500));
+  ++totals_.rehearsals;
+}
+
 // Only volumes of other ensembles are mounted here. Rolling a member back within its own ensemble
 // is tested by the simulator's main runs.
 void RandomRun::MountOldVolume() {
@@ -211,7 +219,6 @@ void RandomRun::LoseMajority() {
     ++totals_.moves;
   }
   world_.RunFor(std::chrono::seconds(4));
-  const bool has_data = bool{world_.server(survivor).cluster()};
   if (!RunCommand({.restores = rng_.Chance(300),
                    .is_cut_off = world_.IsCutOff(survivor),
                    .before_call = rng_.Chance(500) ? DrawMishap() : nullptr}) ||
@@ -220,11 +227,7 @@ void RandomRun::LoseMajority() {
   }
   if (rng_.Chance(500)) world_.WriteAt(survivor);
   if (rng_.Chance(500) && world_.Serves(survivor)) KeepVolume(survivor);
-  // Keep the other members if the survivor is an empty server at a new address. It has no record of
-  // them and they do not know its address, so the two ensembles could never meet. For the same
-  // reason, such a survivor does not move once it has removed them.
-  if (rng_.Chance(700) || how == 1 || (survivor == moved_host_ && !has_data)) return;
-  if (!has_data && moved_host_ == 0) moved_host_ = survivor;
+  if (rng_.Chance(700) || how == 1) return;
   world_.RemoveMember(survivor, After(survivor));
   world_.RemoveMember(survivor, After(After(survivor)));
 }

@@ -10,6 +10,7 @@
 #include "model/machine_version.h"
 #include "sim/testing/calls.h"
 #include "sim/truth.h"
+#include "store/lineage_file.h"
 
 namespace pando::sim {
 namespace {
@@ -27,6 +28,16 @@ constexpr uint64_t kAdviceMax = 4;
 
 base::WallTime FoundingOf(const SimServer& server) {
   return server.replica().machine().StatOf("/").value_or(model::Stat()).ctime;
+}
+
+// Returns the id and the founding of the server's ensemble, and of all that commands have replaced by
+// it.
+std::set<std::pair<model::ClusterId, uint64_t>> LineOf(SimServer* server) {
+  std::set<std::pair<model::ClusterId, uint64_t>> line = {
+      {server->replica().machine().cluster(), static_cast<uint64_t>(FoundingOf(*server).ms)}};
+  const model::Lineage lineage = store::ReadLineage(server->disk()).value();
+  for (const model::Predecessor& one : lineage.predecessors) line.emplace(one.cluster, one.founded);
+  return line;
 }
 
 }  // namespace
@@ -377,6 +388,61 @@ void World::ConnectClones() {
   ApplyPartitions();
 }
 
+void World::RehearseBackup(uint64_t dead, bool is_offline) {
+  PowerOff(dead);
+  Trace(absl::StrCat("the operator rehearses the backup, also at the address of host ", dead));
+  const uint64_t borrower = rng_.Chance(700) ? dead : rng_.Between(1, kHosts);
+  std::map<uint64_t, model::ServerId> numbers;
+  for (const auto& [id, host] : hosts_)
+    numbers[id] = id == borrower ? hosts_.at(dead).number : model::ServerId(++last_host_);
+  const auto route = [&](void (Network::*change)(model::ServerId, model::ServerId)) {
+    for (const auto& [id, host] : hosts_) {
+      if (id == dead) continue;
+      for (const auto& [other, number] : numbers) {
+        (network_.*change)(host.number, number);
+        (network_.*change)(number, host.number);
+      }
+    }
+  };
+  route(&Network::Block);
+  std::vector<SimServer*> strangers;
+  for (const auto& [id, number] : numbers) {
+    Volume* const volume = NewVolume(id, number, {}, [&](SimServerOptions* flags) {
+      flags->needs_bootstrap = true;
+      for (const auto& [other, at] : numbers)
+        flags->mistyped[model::ServerId(other)] = AddressOfHost(at);
+    });
+    volume->is_clone = true;
+    strangers.push_back(volume->server.get());
+    if (is_offline) strangers.back()->Restore(backup_, {});
+    strangers.back()->Start();
+  }
+  RunFor(seconds(1));
+  if (!is_offline) {
+    const auto running = [strangers] {
+      std::vector<SimServer*> servers = strangers;
+      std::erase_if(servers, [](const SimServer* one) { return !one->running(); });
+      return servers;
+    };
+    const auto command = SimCommand::Start(&schedule_, {.backup = backup_, .reachable = running});
+    while (!command->result()) RunFor(kCheckInterval);
+  }
+  const auto serves = [](const SimServer* one) {
+    return one->running() && one->gauges().not_serving.empty();
+  };
+  for (const base::Instant end = schedule_.now() + kSettleTimeMax;
+       !std::ranges::all_of(strangers, serves); RunFor(kCheckInterval)) {
+    if (schedule_.now() >= end) FailInvariant("the rehearsal of the backup has failed");
+  }
+  route(&Network::Unblock);
+  RunFor(seconds(5));
+  for (SimServer* const one : strangers) {
+    if (!one->running() || one->gauges().has_stopped_for_rival)
+      FailInvariant("rule 3: the rehearsal of the backup was stopped");
+    one->LosePower();
+  }
+}
+
 // --- The rules ----------------------------------------------------------------------------------
 
 bool World::IsGivenUp(const Write& write, bool only_effective) const {
@@ -460,15 +526,17 @@ void World::CheckRoles() const {
 }
 
 void World::CheckOneServes() const {
-  std::set<model::ClusterId> serving;
+  // This has the serving cluster for each ensemble of its line.
+  std::map<std::pair<model::ClusterId, uint64_t>, model::ClusterId> serving;
   for (const auto& volume : volumes_) {
-    const SimServer& one = *volume->server;
-    if (one.running() && one.gauges().not_serving.empty() && FoundingOf(one) == founded_)
-      serving.insert(ClusterOf(one));
-  }
-  if (serving.size() > 1) {
-    FailInvariant(absl::StrCat("rule 2: the clusters ", model::ClusterIdText(*serving.begin()),
-                               " and ", model::ClusterIdText(*serving.rbegin()), " both serve"));
+    SimServer& one = *volume->server;
+    if (!one.running() || !one.gauges().not_serving.empty()) continue;
+    for (const auto& ensemble : LineOf(&one)) {
+      const model::ClusterId other = serving.emplace(ensemble, ClusterOf(one)).first->second;
+      if (other == ClusterOf(one)) continue;
+      FailInvariant(absl::StrCat("rule 2: the clusters ", model::ClusterIdText(other), " and ",
+                                 model::ClusterIdText(ClusterOf(one)), " both serve"));
+    }
   }
 }
 

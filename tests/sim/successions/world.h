@@ -7,7 +7,8 @@
 //   2. Once all servers have reached each other for a while, at most one ensemble of a line serves.
 //      The commands that `pando doctor` names then bring all servers back.
 //   3. From a moment at which all three servers vote in one ensemble, until a command takes effect,
-//      none of them stops or gives up its data. Only the first server of a command is exempt.
+//      none of them stops or gives up its data. Only the first server of a command is exempt. Nor
+//      do they stop an ensemble that merely has their backup.
 //   4. Every member is a voter, or is about to become one, as it was at the founding. A server that
 //      was removed does not become a member again by itself.
 //   5. A successor begins above the revisions of the servers that its command has reached. If the
@@ -106,6 +107,9 @@ class World {
   // Returns false if that fails. ConnectClones gives all copies a route to the hosts.
   bool Rehearse(uint64_t id, bool restores, bool claims_address);
   void ConnectClones();
+  // Restores the backup on three other servers, by a command or offline. One of them has the address
+  // of the host `dead`, which is off meanwhile. They end after they have met the hosts.
+  void RehearseBackup(uint64_t dead, bool is_offline);
 
   // Ends all faults, and checks the first two rules. Then follows the advice until the ensemble is
   // whole, and returns the number of commands that this has taken.

@@ -51,7 +51,7 @@ bool Rivals::Meet(const Summary& other) {
   const std::string cluster = "cluster " + model::ClusterIdText(other->lineage.cluster);
   switch (JudgeRival(*own, OwnFacts(), *other)) {
     case lifecycle::Rivalry::kUnrelated:
-      return false;
+      return model::AreRelated(own->lineage.cluster, other->lineage.cluster);
     case lifecycle::Rivalry::kGoOn:
       break;
     case lifecycle::Rivalry::kExposeCopy:
