@@ -68,6 +68,7 @@ constexpr Hunt kHunts[] = {
     {Mutant::kRemovalForgotten, "removal-forgotten", 40, Kind::kSuccessions},
     {Mutant::kRevisionJumpsAddUp, "revision-jumps-add-up", 100, Kind::kSuccessions},
     {Mutant::kStrangerPrevails, "stranger-prevails", 40, Kind::kSuccessions},
+    {Mutant::kLeasesNotAwaited, "leases-not-awaited", 40, Kind::kSuccessions},
     {Mutant::kReadBeforeReplay, "read-before-replay", 20},
     {Mutant::kReadBeforeNoop, "read-before-noop", 300},
     {Mutant::kReadUnconfirmed, "read-unconfirmed", 200},

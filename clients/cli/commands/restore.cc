@@ -5,6 +5,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -29,6 +30,7 @@ struct RestoreArguments {
   std::vector<std::string> lost;
   int64_t above = 0;
   bool if_empty = false;
+  bool are_clients_stopped = false;
   bool yes = false;
 };
 
@@ -119,15 +121,15 @@ absl::Status UploadBackup(Connection* connection, const BackupSource& backup, ui
 
 // Returns the id of the restored ensemble, once all servers that have answered serve it.
 absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePlan& plan,
-                                        const BackupSource& backup, int64_t above) {
+                                        const BackupSource& backup, const RestoreArguments& arguments) {
   const Connection connection = globals.ConnectWithoutRoot();
   Connection to_first(OptionsForAnyServer(connection, plan.servers.at(plan.first)));
   const uint64_t upload = uint64_t{std::random_device()()} + 1;
   PANDO_RETURN_IF_ERROR(
       base::Annotate(UploadBackup(&to_first, backup, upload), "nothing was changed"));
-  return RunSuccession(connection,
-                       SuccessionSteps(plan, upload, above, connection.options().timeout),
-                       backup.facts().bytes);
+  SuccessionSteps steps(plan, upload, arguments.above, connection.options().timeout);
+  if (arguments.are_clients_stopped) steps.SkipLeases();
+  return RunSuccession(connection, std::move(steps), backup.facts().bytes);
 }
 
 void PrintRestored(Format format, uint64_t cluster, const std::set<int64_t>& servers) {
@@ -172,7 +174,9 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
   if (!plan.ok()) return plan.status();
   const auto warnings = doctor::WarnOfRestore(connection, globals.profile, *plan, target, *backup);
   if (!warnings.ok()) return warnings.status();
-  std::fputs((RestorePlanText(*plan, *backup) + *warnings).c_str(), stderr);
+  const std::string text =
+      RestorePlanText(*plan, *backup) + LeaseText(plan->servers, arguments.are_clients_stopped);
+  std::fputs((text + *warnings).c_str(), stderr);
   if (!arguments.yes && !arguments.if_empty)
     PANDO_RETURN_IF_ERROR(Confirm("\nRestore this backup?"));
   // The plan is fetched again, because the download and the confirmation may have taken minutes.
@@ -184,7 +188,7 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
     return absl::FailedPreconditionError(
         "the servers' state differs from what was shown, so nothing was changed; run this again");
   }
-  const absl::StatusOr<uint64_t> cluster = RestoreServers(globals, *now, *backup, arguments.above);
+  const absl::StatusOr<uint64_t> cluster = RestoreServers(globals, *now, *backup, arguments);
   if (cluster.ok()) PrintRestored(format, *cluster, RestoredServers(*now));
   return cluster.status();
 }
@@ -210,6 +214,7 @@ void AddRestore(CommandLine* line) {
       ->type_name("REVISION");
   command->add_flag("--if-empty", arguments->if_empty,
                     "Restore only if no server has had data, and do not ask");
+  command->add_flag("--clients-stopped", arguments->are_clients_stopped, kClientsStoppedHelp);
   command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
   command->footer(
       "The servers may serve, lack a majority, or be empty. They keep their old data aside. If the "

@@ -260,8 +260,7 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
       ",\nand would go on as the only voter of a restored ensemble with a new cluster id.\n\n",
       RivalsText(plan), "- Writes that server ", plan.survivor,
       " has not received are lost, even if they were acknowledged.\n",
-      "- All sessions end, with their ephemeral nodes and locks. A client that reaches no server\n"
-      "  relies on its locks until its session timeout has passed.\n");
+      "- All sessions end, with their ephemeral nodes and locks.\n");
   if (!plan.lost.empty()) {
     absl::StrAppend(
         &text, "- The data of ", ServersText(plan.lost), " is replaced by a copy. ",

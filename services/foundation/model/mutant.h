@@ -49,6 +49,7 @@ enum class Mutant : uint8_t {
   kRemovalForgotten,
   kRevisionJumpsAddUp,
   kStrangerPrevails,
+  kLeasesNotAwaited,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

@@ -57,6 +57,8 @@ struct Succession {
   // The time that the command has to finish the successor. If it is 0, the server finishes the
   // successor itself, at once.
   uint64_t finish_within_ms = 0;
+  // This is for the data that the successor replaces, as in EnsembleStatus::Server.
+  int64_t longest_lease_ms = 0;
 };
 
 // This server's ensemble has a successor, from which the server is to get its data.

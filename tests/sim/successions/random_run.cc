@@ -15,6 +15,7 @@ namespace {
 World::Options DrawWorld(base::Rng* rng, TraceLine trace) {
   World::Options options{.seed = rng->Next(), .has_id = rng->Chance(850)};
   if (rng->Chance(700)) options.clock_error_max = std::chrono::hours(5);
+  options.has_sessions = rng->Chance(400);
   options.network.delay_max = std::chrono::microseconds(rng->Between(100, 5'000));
   options.network.drop = options.network.duplicate = options.network.reorder = rng->Below(10);
   options.trace = std::move(trace);

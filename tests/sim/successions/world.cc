@@ -321,6 +321,7 @@ void World::KeepWriting() {
   schedule_.After(milliseconds(rng_.Between(20, 600)), [this] {
     const uint64_t id = rng_.Between(1, kHosts);
     if (is_writing_ && Serves(id)) SendWrite(id, std::make_shared<std::optional<bool>>());
+    if (is_writing_ && Serves(id) && options_.has_sessions) sessions_.Visit(&server(id));
     KeepWriting();
   });
 }
@@ -487,9 +488,17 @@ void World::CheckUndisturbed() {
 }
 
 void World::NoteHandover(const SimCommand& command) {
-  Handover handover{.command = &command, .revision = {}};
+  Handover handover{.command = &command, .revision = {}, .ordered = schedule_.now()};
   if (options_.clock_error_max == base::Duration(0)) handover.revision = acknowledged_revision_max_;
-  for (const auto& [id, answer] : command.steps()->servers()) {
+  const cli::SuccessionSteps& steps = *command.steps();
+  const model::ClusterId replaced(steps.servers().at(steps.order()->server).cluster());
+  const std::shared_ptr<const SessionKeeper::Lease> lease = sessions_.LeaseIn(replaced);
+  for (const auto& [id, answer] : steps.servers()) {
+    const SimServer& one = server(static_cast<uint64_t>(id));
+    if (lease != nullptr && ClusterOf(one) == replaced &&
+        one.replica().machine().FindSession(lease->session) != nullptr) {
+      handover.lease = lease;
+    }
     const auto applied = static_cast<uint64_t>(answer.status.header().revision());
     handover.revision = std::max(handover.revision, model::Revision(applied));
   }
@@ -507,6 +516,10 @@ void World::CheckHandovers() {
     if (state.applied() <= handover->revision) {
       FailInvariant(absl::StrCat("rule 5: the revisions have fallen from ",
                                  handover->revision.value(), " to ", state.applied().value()));
+    }
+    if (const auto& lease = handover->lease; lease != nullptr && schedule_.now() < lease->until) {
+      if (!handover->command->declares_lost() || lease->renewed < handover->ordered)
+        FailInvariant("rule 6: a successor serves while a client relies on an earlier session");
     }
     handovers_.erase(handover);
   }

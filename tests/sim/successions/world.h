@@ -13,6 +13,8 @@
 //      was removed does not become a member again by itself.
 //   5. A successor begins above the revisions of the servers that its command has reached. If the
 //      clocks are right, it begins above those of all earlier writes.
+//   6. A successor does not serve while a client relies on a session that a server of its command
+//      has known, unless servers that the operator has declared lost went on renewing it.
 //
 // Single-threaded. Deterministic: the same seed and calls give the same run.
 #ifndef PANDO_SIM_SUCCESSIONS_WORLD_H_
@@ -31,6 +33,7 @@
 #include "sim/cluster.h"
 #include "sim/network.h"
 #include "sim/sim_server.h"
+#include "sim/successions/session_keeper.h"
 #include "sim/successions/sim_command.h"
 
 namespace pando::sim {
@@ -43,6 +46,8 @@ class World {
     bool has_id = true;
     // The hosts' clocks differ by up to this much in either direction.
     base::Duration clock_error_max{0};
+    // Clients keep sessions open while the applications write.
+    bool has_sessions = false;
     NetworkFaults network = {};
     TraceLine trace = nullptr;
   };
@@ -140,6 +145,8 @@ class World {
   struct Handover {
     const SimCommand* command = nullptr;
     model::Revision revision;
+    base::Instant ordered;
+    std::shared_ptr<const SessionKeeper::Lease> lease = nullptr;
   };
 
   // `adjust` may change the server's flags.
@@ -190,6 +197,7 @@ class World {
   uint64_t writes_sent_ = 0;
   std::map<std::string, Write> acknowledged_;
   model::Revision acknowledged_revision_max_;
+  SessionKeeper sessions_{&schedule_, base::Rng(rng_.Next())};
   std::vector<Handover> handovers_;
 
   // The volumes that the third rule protects at present, and the cluster id of their ensemble. The
