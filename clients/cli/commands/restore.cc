@@ -31,6 +31,7 @@ struct RestoreArguments {
   int64_t above = 0;
   bool if_empty = false;
   bool are_clients_stopped = false;
+  bool may_open_root = false;
   bool yes = false;
 };
 
@@ -176,9 +177,14 @@ absl::Status RunRestore(const Globals& globals, const RestoreArguments& argument
   if (!warnings.ok()) return warnings.status();
   const std::string text =
       RestorePlanText(*plan, *backup) + LeaseText(plan->servers, arguments.are_clients_stopped);
-  std::fputs((text + *warnings).c_str(), stderr);
-  if (!arguments.yes && !arguments.if_empty)
+  std::fputs((text + warnings->text).c_str(), stderr);
+  if (!arguments.yes && !arguments.if_empty) {
     PANDO_RETURN_IF_ERROR(Confirm("\nRestore this backup?"));
+  } else if (warnings->opens_root && !arguments.may_open_root) {
+    return absl::FailedPreconditionError(
+        "this backup would open the root to every client, so nothing was changed; to restore it "
+        "all the same, add --open-root");
+  }
   // The plan is fetched again, because the download and the confirmation may have taken minutes.
   const absl::StatusOr<Survey> again = TakeSettledSurvey(connection);
   if (!again.ok()) return again.status();
@@ -215,6 +221,8 @@ void AddRestore(CommandLine* line) {
   command->add_flag("--if-empty", arguments->if_empty,
                     "Restore only if no server has had data, and do not ask");
   command->add_flag("--clients-stopped", arguments->are_clients_stopped, kClientsStoppedHelp);
+  command->add_flag("--open-root", arguments->may_open_root,
+                    "With --yes or --if-empty, go on even if the backup opens the root to all");
   command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
   command->footer(
       "The servers may serve, lack a majority, or be empty. They keep their old data aside. If the "
