@@ -36,7 +36,8 @@ absl::StatusOr<Ancestry> ReadAncestry(const codec::ReadBytes& read) {
       codec::UnpackBackup("it", read, [&](std::string_view part) { return decoder.Feed(part); });
   const std::optional<codec::SnapshotHeader>& header = decoder.header();
   if (founded && header) {
-    return Ancestry{header->cluster, *founded, std::move(storages), header->mark.revision, stamp, std::move(membership)};
+    return Ancestry{header->cluster,       *founded, std::move(storages),
+                    header->mark.revision, stamp,    std::move(membership)};
   }
   return status.ok() ? absl::DataLossError("it is damaged: it has no root") : status;
 }

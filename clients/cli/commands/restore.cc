@@ -36,8 +36,8 @@ struct RestoreArguments {
 };
 
 absl::StatusOr<RestorePlan> PlanOfArguments(const Connection& connection, const Survey& survey,
-                                    const RestoreArguments& arguments,
-                                    const model::Membership& saved) {
+                                            const RestoreArguments& arguments,
+                                            const model::Membership& saved) {
   const absl::StatusOr<std::set<int64_t>> lost = ParseLostServers(arguments.lost);
   if (!lost.ok()) return lost.status();
   return PlanRestore(survey, connection.options().endpoints, *lost, saved);
@@ -89,8 +89,10 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
                     " of --initial-cluster, which no endpoint names.\n");
   }
   if (!plan.missing_voters.empty()) {
-    absl::StrAppend(&text, "- The restored ensemble will have FEWER VOTERS than the backup's, "
-                    "because there is no answer from ", ServersText(plan.missing_voters), ".\n");
+    absl::StrAppend(&text,
+                    "- The restored ensemble will have FEWER VOTERS than the backup's, "
+                    "because there is no answer from ",
+                    ServersText(plan.missing_voters), ".\n");
   }
   text += PromotionText(plan.servers.at(plan.first));
   if (!AreRelated(source, IntendedCluster(plan))) {
@@ -122,7 +124,8 @@ absl::Status UploadBackup(Connection* connection, const BackupSource& backup, ui
 
 // Returns the id of the restored ensemble, once all servers that have answered serve it.
 absl::StatusOr<uint64_t> RestoreServers(const Globals& globals, const RestorePlan& plan,
-                                        const BackupSource& backup, const RestoreArguments& arguments) {
+                                        const BackupSource& backup,
+                                        const RestoreArguments& arguments) {
   const Connection connection = globals.ConnectWithoutRoot();
   Connection to_first(OptionsForAnyServer(connection, plan.servers.at(plan.first)));
   const uint64_t upload = uint64_t{std::random_device()()} + 1;

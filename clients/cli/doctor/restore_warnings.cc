@@ -166,9 +166,10 @@ std::optional<Founding> AskFounding(const Connection& connection, const RestoreP
   return founding;
 }
 
-absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection, const std::string& profile,
-                                          const RestorePlan& plan, const RestoreTarget& target,
-                                          const BackupSource& backup) {
+absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection,
+                                              const std::string& profile, const RestorePlan& plan,
+                                              const RestoreTarget& target,
+                                              const BackupSource& backup) {
   const absl::StatusOr<RulesOfBackup> rules = ReadRulesOfBackup(backup);
   if (!rules.ok()) return rules.status();
   PANDO_RETURN_IF_ERROR(CheckServersHaveWithdrawals(connection, profile, rules->withdrawals));

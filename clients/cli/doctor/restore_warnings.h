@@ -28,9 +28,10 @@ struct RestoreWarnings {
 // Compares the backup with the servers. It asks the plan's servers with the
 // credentials of `connection`, and changes nothing. It fails if the backup cannot be read, or if
 // the restore would readmit what is withdrawn beside `profile` (folder_withdrawals.h).
-absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection, const std::string& profile,
-                                          const RestorePlan& plan, const RestoreTarget& target,
-                                          const BackupSource& backup);
+absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection,
+                                              const std::string& profile, const RestorePlan& plan,
+                                              const RestoreTarget& target,
+                                              const BackupSource& backup);
 
 }  // namespace pando::cli::doctor
 

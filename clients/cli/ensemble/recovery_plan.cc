@@ -242,11 +242,10 @@ std::string AdviceOnStoppedMembers(const Survey& survey) {
 
 std::string RecoveryPlanText(const RecoveryPlan& plan) {
   if (plan.has_leader) {
-    return absl::StrCat("Cluster ", ClusterIdText(plan.cluster),
-                        " has a leader, and goes on with its data and its sessions.\n\n",
-                        RivalsText(plan),
-                        plan.is_below_rival
-                            ? "- Its FENCING TOKENS ARE LOWER than those of the data that is given "
+    return absl::StrCat(
+        "Cluster ", ClusterIdText(plan.cluster),
+        " has a leader, and goes on with its data and its sessions.\n\n", RivalsText(plan),
+        plan.is_below_rival ? "- Its FENCING TOKENS ARE LOWER than those of the data that is given "
                               "up. If a program has used one of those,\n  save a backup afterwards "
                               "and restore it, which raises them.\n"
                             : "");

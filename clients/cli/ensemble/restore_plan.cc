@@ -35,7 +35,8 @@ bool VotesIn(const model::Member& member) {
 Survey WithSavedRoles(Survey survey, const model::Membership& saved) {
   for (Survey::Answer& answer : survey.answers) {
     for (v1::Member& server : *answer.status.mutable_server()->mutable_known_servers()) {
-      if (const model::Member* was = saved.Find(model::ServerId(static_cast<uint64_t>(server.id()))))
+      if (const model::Member* was =
+              saved.Find(model::ServerId(static_cast<uint64_t>(server.id()))))
         server.set_role(VotesIn(*was) ? v1::MEMBER_ROLE_VOTER : v1::MEMBER_ROLE_LEARNER);
     }
   }

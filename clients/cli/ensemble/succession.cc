@@ -148,7 +148,8 @@ absl::StatusOr<uint64_t> RunSuccession(const Connection& connection, SuccessionS
     for (const ServerCall& call : steps.Next(statuses, {Connection::Clock::now() - started})) {
       steps.OnResponse(call, send(call));
     }
-    if (steps.stage() != before || steps.waits_for_leases()) deadline = Connection::Clock::now() + time_max;
+    if (steps.stage() != before || steps.waits_for_leases())
+      deadline = Connection::Clock::now() + time_max;
   }
   return *steps.result();
 }

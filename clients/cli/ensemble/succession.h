@@ -24,7 +24,8 @@ absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string
 // Returns the line of a plan which says that `source` gets a vote, or "" if it has one.
 std::string PromotionText(const Survey::Answer& source);
 
-// Returns the line of a plan which says how long the command waits for the sessions of `servers`, or
+// Returns the line of a plan which says how long the command waits for the sessions of `servers`,
+// or
 // "" if they have none.
 std::string LeaseText(const std::map<int64_t, Survey::Answer>& servers, bool are_clients_stopped);
 

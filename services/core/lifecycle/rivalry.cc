@@ -107,8 +107,8 @@ std::optional<SharedPredecessor> FindShared(const EnsembleSummary& own,
 }
 
 // Returns true if `own` prevails over `other`, where both have replaced the same predecessor. The
-// servers of both ensembles come to the same result. Of the two commands, the one that has seen more
-// of the predecessor's log cannot have been the earlier one, so its successor ranks higher.
+// servers of both ensembles come to the same result. Of the two commands, the one that has seen
+// more of the predecessor's log cannot have been the earlier one, so its successor ranks higher.
 bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
               const SharedPredecessor& shared) {
   const auto rank = [](const EnsembleSummary& one, const Predecessor& replaced) {

@@ -135,7 +135,8 @@ void SimCommand::Poll() {
     }
     const cli::SuccessionSteps::Stage before = steps_->stage();
     std::vector<cli::ServerCall> calls = steps_->Next(statuses, schedule_->now());
-    if (steps_->stage() != before || steps_->waits_for_leases()) deadline_ = schedule_->now() + kStageTimeMax;
+    if (steps_->stage() != before || steps_->waits_for_leases())
+      deadline_ = schedule_->now() + kStageTimeMax;
     SendAll(std::move(calls));
   });
 }

@@ -30,8 +30,8 @@ base::WallTime FoundingOf(const SimServer& server) {
   return server.replica().machine().StatOf("/").value_or(model::Stat()).ctime;
 }
 
-// Returns the id and the founding of the server's ensemble, and of all that commands have replaced by
-// it.
+// Returns the id and the founding of the server's ensemble, and of all that commands have replaced
+// by it.
 std::set<std::pair<model::ClusterId, uint64_t>> LineOf(SimServer* server) {
   std::set<std::pair<model::ClusterId, uint64_t>> line = {
       {server->replica().machine().cluster(), static_cast<uint64_t>(FoundingOf(*server).ms)}};
@@ -61,8 +61,7 @@ void World::Trace(const std::string& line) const {
     options_.trace(absl::StrCat(schedule_.now().since_start / milliseconds(1), " ms: ", line));
 }
 
-World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
-                                model::ServerId advertised_host,
+World::Volume* World::NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host,
                                 const std::function<void(SimServerOptions*)>& adjust) {
   Volume* const volume = volumes_.emplace_back(std::make_unique<Volume>()).get();
   SimServerOptions options{.id = model::ServerId(id),
@@ -238,7 +237,8 @@ void World::RestoreOnEmptyVolumes(uint64_t joiner) {
   RunFor(seconds(1));
   Start({.restores = true});
   AwaitCommands();
-  if (!AwaitWhole(kSettleTimeMax)) FailInvariant("rule 4: the restore has not brought back all votes");
+  if (!AwaitWhole(kSettleTimeMax))
+    FailInvariant("rule 4: the restore has not brought back all votes");
   for (const auto& [id, flags] : usual_flags) {
     PowerOff(id);
     server(id).Configure(flags);
@@ -509,9 +509,9 @@ void World::CheckHandovers() {
   for (const auto& [id, host] : hosts_) {
     if (handovers_.empty() || !Serves(id)) continue;
     const machine::Machine& state = server(id).replica().machine();
-    const auto handover = std::ranges::find(handovers_, state.cluster().value(), [](const auto& one) {
-      return one.command->steps()->successor();
-    });
+    const auto handover =
+        std::ranges::find(handovers_, state.cluster().value(),
+                          [](const auto& one) { return one.command->steps()->successor(); });
     if (handover == handovers_.end()) continue;
     if (state.applied() <= handover->revision) {
       FailInvariant(absl::StrCat("rule 5: the revisions have fallen from ",

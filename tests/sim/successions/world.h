@@ -112,8 +112,8 @@ class World {
   // Returns false if that fails. ConnectClones gives all copies a route to the hosts.
   bool Rehearse(uint64_t id, bool restores, bool claims_address);
   void ConnectClones();
-  // Restores the backup on three other servers, by a command or offline. One of them has the address
-  // of the host `dead`, which is off meanwhile. They end after they have met the hosts.
+  // Restores the backup on three other servers, by a command or offline. One of them has the
+  // address of the host `dead`, which is off meanwhile. They end after they have met the hosts.
   void RehearseBackup(uint64_t dead, bool is_offline);
 
   // Ends all faults, and checks the first two rules. Then follows the advice until the ensemble is

@@ -10,9 +10,10 @@
 namespace pando::replica {
 
 // Returns how long a client may rely on a session after the ensemble has lost its majority: the
-// longest timeout, and the grace within which a leader still renews it (lease_grace.h). Entries that
-// are only in the log count too, because another server may have applied them. Returns 0 if this
-// server knows no session. For an unfinished successor, the result is that of the replaced data.
+// longest timeout, and the grace within which a leader still renews it (lease_grace.h). Entries
+// that are only in the log count too, because another server may have applied them. Returns 0 if
+// this server knows no session. For an unfinished successor, the result is that of the replaced
+// data.
 int64_t LongestLeaseMs(const Context& ctx);
 
 }  // namespace pando::replica
