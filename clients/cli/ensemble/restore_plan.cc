@@ -54,14 +54,21 @@ std::set<int64_t> FindMissingVoters(const RestorePlan& plan, const model::Member
   return missing;
 }
 
+// Returns true if `view` has the server of `other` at that server's own peer address.
+bool KnowsServerOf(const Survey::Answer& view, const Survey::Answer& other) {
+  const std::string& own = KnownPeerAddress(other, other.id());
+  return !own.empty() && base::SameAddress(KnownPeerAddress(view, other.id()), own);
+}
+
 // Returns true if the answer is from a server that the operator means: one at an endpoint, or one
 // whose peer address an endpoint knows. Any unrelated server may answer at an address that only
-// comes from a list of members.
+// comes from a list of members. So one of another ensemble must know that endpoint too.
 bool IsMeant(const Survey& survey, const Survey::Answer& answer) {
-  const std::string& own = KnownPeerAddress(answer, answer.id());
   return answer.is_endpoint || std::ranges::any_of(survey.answers, [&](const Survey::Answer& view) {
-           return view.is_endpoint && !own.empty() &&
-                  base::SameAddress(KnownPeerAddress(view, answer.id()), own);
+           const bool is_of_other =
+               view.cluster() != 0 && answer.cluster() != 0 && view.cluster() != answer.cluster();
+           return view.is_endpoint && KnowsServerOf(view, answer) &&
+                  (!is_of_other || KnowsServerOf(answer, view));
          });
 }
 

@@ -130,7 +130,9 @@ class Handover(DoctorCase):
         cluster = json.loads(dead.pando("status", "-o", "json", check=False).stdout)["cluster_id"]
         harness.wait_until(lambda: all(cluster in one.log() for one in self.servers), "a meeting")
         self.succeeds("set", "/state", "tomorrow")
-        self.assertEqual(dead.pando("get", "--linearizable", "/state").stdout, "saved")
+        dead.pando("set", "/state", "rehearsed")
+        self.assertIn("no answer from server 3", self.restore())
+        self.assertEqual(dead.pando("get", "--linearizable", "/state").stdout, "rehearsed")
         for one in self.servers + strangers:
             self.assertNotIn("stops serving", one.log())
 
