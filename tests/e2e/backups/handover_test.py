@@ -57,7 +57,7 @@ class Handover(DoctorCase):
         return plan
 
     def token(self):
-        return int(self.pando("lock", "/lock", "--", "sh", "-c", "echo $PANDO_FENCING_TOKEN").stdout)
+        return int(self.pando("lock", "/lock", "--", "printenv", "PANDO_FENCING_TOKEN").stdout)
 
     def stall_holder(self, timeout_s):
         """Suspends the holder of a lock. Returns a time until which it may rely on the lock."""
@@ -122,13 +122,17 @@ class Handover(DoctorCase):
         shutil.rmtree(dead.data_dir)
         members = ",".join(f"{one.id}=127.0.0.1:{one.ports[1]}" for one in strangers)
         for one in strangers:
-            one.pando("snapshot", "restore", self.backup, "--data-dir", one.data_dir, "--id", one.id)
+            one.pando("snapshot", "restore", self.backup, "--data-dir", one.data_dir,
+                      "--id", one.id)
             one.flags = [f"--initial-cluster={members}"]
             one.spawn()
         harness.wait_until(lambda: all(one.http("/readyz")[0] == 200 for one in strangers),
                            "the rehearsal")
         cluster = json.loads(dead.pando("status", "-o", "json", check=False).stdout)["cluster_id"]
         harness.wait_until(lambda: all(cluster in one.log() for one in self.servers), "a meeting")
+        # A server that starts calls all members at once, and so meets the rehearsal as it is now.
+        self.servers[0].stop()
+        self.spawn(self.servers[:1])
         self.succeeds("set", "/state", "tomorrow")
         dead.pando("set", "/state", "rehearsed")
         self.assertIn("no answer from server 3", self.restore())
