@@ -11,7 +11,6 @@
 #include "base/time.h"
 #include "codec/backup_form.h"
 #include "model/ids.h"
-#include "model/membership.h"
 
 namespace pando::cli {
 
@@ -25,7 +24,6 @@ struct Ancestry {
   model::Revision revision;
   // The stamp of the last command. Stamps never decrease within one log, even if a clock goes back.
   uint64_t stamp = 0;
-  model::Membership members = {};
 };
 
 using codec::TakeBytes;

@@ -82,7 +82,6 @@ struct FinishSuccessor {
   model::ClusterId successor = {};
   model::LogPosition last_log = {};
   std::vector<model::StorageId> replaced = {};
-  bool postpones = false;
 };
 struct FollowSuccessor {
   model::StorageId storage;

@@ -54,8 +54,6 @@ inline constexpr uint32_t kReleasedClaimVersion = 14;
 
 // Keeps the data that a transaction has read with its reply, so that a retry gets it too.
 inline constexpr uint32_t kKeptDataVersion = 15;
-// The same version adds Membership::retired.
-inline constexpr uint32_t kRetiredStoragesVersion = 15;
 
 // Lets a node that is created without an ACL inherit that of its parent (acl/inheritance.h).
 inline constexpr uint32_t kInheritedAclVersion = 16;

@@ -45,11 +45,6 @@ enum class Mutant : uint8_t {
   kRivalGoesOn,
   kCopyReplacesOriginal,
   kUnfinishedCounts,
-  kRolesFromFlags,
-  kRemovalForgotten,
-  kRevisionJumpsAddUp,
-  kStrangerPrevails,
-  kLeasesNotAwaited,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

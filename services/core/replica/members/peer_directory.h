@@ -98,8 +98,7 @@ class PeerDirectory {
   std::vector<model::Member> Joiners() const;
   // Returns true if the server was removed, and so must not be added just because it asks.
   bool WasRemoved(const model::Member& server) const {
-    const bool is_logged = std::ranges::count(ctx_.raft.membership().retired, server.storage) != 0;
-    return (is_logged || retired_.Has(server.storage)) && !IsInvited(server.id);
+    return retired_.Has(server.storage) && !IsInvited(server.id);
   }
   // For a leader: if a server with this id connects within the next few seconds, it counts as
   // asking to join.
