@@ -257,7 +257,7 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
             TreeBudget budget, Admitted* admitted) {
   Admitted unwanted;
   if (admitted == nullptr) admitted = &unwanted;
-  admitted->reserve_of.reset();
+  *admitted = {};
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
   if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
     if (!machine.cluster()) return NoEnsembleYet();
