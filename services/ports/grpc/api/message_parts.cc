@@ -1,10 +1,10 @@
 #include "api/message_parts.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
 #include "api/raw.h"
+#include "base/check.h"
 #include "io/memory_account.h"
 #include "io/multiplexed_stream.h"
 #include "model/command.h"
@@ -21,7 +21,7 @@ constexpr uint32_t kWireFixed64 = 1;
 constexpr uint32_t kWireBytes = 2;
 constexpr uint32_t kWireFixed32 = 5;
 
-constexpr int kMessageDepthMax = 32;
+constexpr size_t kMessageDepthMax = 32;
 // The memory of a string without its bytes, of a number in a list, and of a field that the server
 // does not know, which protobuf keeps. Lists may have room for twice their elements.
 constexpr uint32_t kStringPartBytes = 48;
@@ -77,12 +77,16 @@ bool MayHaveLargeParts(const Descriptor* type) {
          type == v1::SetAclRequest::descriptor();
 }
 
-// Removes a varint from the front of `*text`. Returns false if there is none.
-[[gnu::always_inline]] inline bool TakeVarint(std::string_view* text, uint64_t* value) {
-  *value = 0;
-  for (unsigned shift = 0; shift < 64 && !text->empty(); shift += 7) {
-    const auto byte = static_cast<uint8_t>(text->front());
-    text->remove_prefix(1);
+// Reads the varint at `*at`, and advances that. Returns false if there is none before `end`.
+[[gnu::always_inline]] inline bool TakeVarint(const uint8_t** at, const uint8_t* end,
+                                              uint64_t* value) {
+  if (*at == end) return false;
+  *value = *(*at)++;
+  if (*value < 0x80) [[likely]]
+    return true;
+  *value &= 0x7f;
+  for (unsigned shift = 7; shift < 64 && *at != end; shift += 7) {
+    const uint8_t byte = *(*at)++;
     *value |= uint64_t{byte & 0x7fu} << shift;
     if (byte < 0x80) return true;
   }
@@ -94,8 +98,9 @@ bool MayHaveLargeParts(const Descriptor* type) {
 model::Error MessageParts::Measure(const Descriptor* type, std::string_view message,
                                    size_t* bytes) {
   const Layout& layout = LayoutOf(type);
-  *bytes = 0;
-  if (!AddParts(layout, message, 0, bytes)) return MalformedMessage();
+  const std::optional<size_t> sum = SumOfParts(layout.by_tag.data(), message);
+  *bytes = sum.value_or(0);
+  if (!sum) return MalformedMessage();
   if (*bytes <= layout.bytes_max) return {};
   return {.reason = model::Reason::kTooLarge,
           .detail =
@@ -108,61 +113,88 @@ const MessageParts::Layout& MessageParts::LayoutOf(const Descriptor* type) {
   Layout& layout = entry->second;
   if (!is_new) return layout;
   layout.bytes_max = MayHaveLargeParts(type) ? io::kPartsBytesMax : io::kSmallPartsBytesMax;
+  // Protobuf also takes a known number with another wire type for an unknown field.
+  for (size_t tag = 0; tag < kTagsMax; tag += 8) {
+    layout.by_tag[tag + kWireVarint] = {kUnknownPartBytes, Content::kVarint};
+    layout.by_tag[tag + kWireFixed64] = {kUnknownPartBytes, Content::kFixed64};
+    layout.by_tag[tag + kWireBytes] = {kUnknownPartBytes, Content::kBytes};
+    layout.by_tag[tag + kWireFixed32] = {kUnknownPartBytes, Content::kFixed32};
+  }
   for (int i = 0; i < type->field_count(); ++i) {
     const FieldDescriptor& described = *type->field(i);
-    Field field{.wire_type = WireTypeOf(described)};
+    const size_t first_tag = 8 * static_cast<size_t>(described.number());
+    CHECK(first_tag < kTagsMax);
+    Field& field = layout.by_tag[first_tag + WireTypeOf(described)];
     if (const Descriptor* inner = described.message_type()) {
-      field.message = &LayoutOf(inner);
-      field.bytes = static_cast<uint32_t>(GeneratedBytesOf(*inner) +
-                                          (described.is_repeated() ? TranslatedBytesOf(inner) : 0));
-    } else if (field.wire_type == kWireBytes) {
+      const size_t bytes =
+          GeneratedBytesOf(*inner) + (described.is_repeated() ? TranslatedBytesOf(inner) : 0);
+      field = {static_cast<uint32_t>(bytes), Content::kMessage, LayoutOf(inner).by_tag.data()};
+    } else if (field.content == Content::kBytes) {
       field.bytes = (described.is_repeated() ? 3 : 1) * kStringPartBytes;
     } else if (described.is_repeated()) {
       field.bytes = kNumberPartBytes;
-      field.is_list_of_numbers = true;
+      layout.by_tag[first_tag + kWireBytes].content = Content::kNumbers;
+    } else {
+      field.bytes = 0;
     }
-    const auto number = static_cast<size_t>(described.number());
-    layout.by_number.resize(std::max(layout.by_number.size(), number + 1));
-    layout.by_number[number] = field;
   }
   return layout;
 }
 
+// Every request passes through this loop, so it keeps its own stack instead of calling itself.
 // Groups count as malformed. Protobuf would keep them as unknown fields, but proto3 has none.
-bool MessageParts::AddParts(const Layout& layout, std::string_view message, int depth,
-                            size_t* bytes) {
-  static constexpr Field kUnknown;
-  while (!message.empty()) {
-    uint64_t tag = 0;
-    if (!TakeVarint(&message, &tag) || !std::in_range<uint32_t>(tag)) return false;
-    const auto wire_type = static_cast<uint32_t>(tag & 7);
-    const Field& field = tag >> 3 < layout.by_number.size() ? layout.by_number[tag >> 3] : kUnknown;
-    *bytes += wire_type == field.wire_type ? field.bytes : kUnknownPartBytes;
+std::optional<size_t> MessageParts::SumOfParts(const Field* fields, std::string_view message) {
+  struct Outer {
+    const Field* fields;
+    const uint8_t* end;
+  };
+  std::array<Outer, kMessageDepthMax> stack;
+  Outer* top = stack.data();
+  const auto* at = reinterpret_cast<const uint8_t*>(message.data());
+  const uint8_t* end = at + message.size();
+  size_t sum = 0;
+  for (;;) {
+    while (at == end) {
+      if (top == stack.data()) return sum;
+      --top;
+      fields = top->fields;
+      end = top->end;
+    }
+    uint64_t tag = *at++;
+    if (tag >= 0x80) [[unlikely]] {
+      --at;
+      if (!TakeVarint(&at, end, &tag) || !std::in_range<uint32_t>(tag)) return std::nullopt;
+      if (tag >= kTagsMax) tag %= 8;  // No message knows the number 0.
+    }
+    const Field& field = fields[tag];
+    sum += field.bytes;
     uint64_t length = 0;
-    if (wire_type == kWireVarint) {
-      if (!TakeVarint(&message, &length)) return false;
+    if (field.content <= Content::kMessage) [[likely]] {
+      if (!TakeVarint(&at, end, &length) || length > static_cast<size_t>(end - at)) {
+        return std::nullopt;
+      }
+      if (field.content == Content::kBytes) {
+        at += length;
+        continue;
+      }
+      if (top == stack.data() + stack.size()) return std::nullopt;
+      *top++ = {fields, end};
+      fields = field.message;
+      end = at + length;
       continue;
     }
-    if (wire_type == kWireBytes) {
-      if (!TakeVarint(&message, &length)) return false;
-    } else if (wire_type == kWireFixed64 || wire_type == kWireFixed32) {
-      length = wire_type == kWireFixed64 ? 8 : 4;
-    } else {
-      return false;
+    if (field.content == Content::kGroup) return std::nullopt;
+    if (field.content >= Content::kFixed32) {
+      length = field.content == Content::kFixed32 ? 4 : 8;
+    } else if (!TakeVarint(&at, end, &length)) {
+      return std::nullopt;
     }
-    if (length > message.size()) return false;
-    const std::string_view content(message.data(), length);
-    message.remove_prefix(length);
-    if (wire_type != kWireBytes) continue;
-    if (field.message != nullptr) {
-      if (depth == kMessageDepthMax || !AddParts(*field.message, content, depth + 1, bytes)) {
-        return false;
-      }
-    } else if (field.is_list_of_numbers) {
-      *bytes += length * kNumberPartBytes;  // A packed number has at least one byte.
-    }
+    if (field.content == Content::kVarint) continue;
+    if (length > static_cast<size_t>(end - at)) return std::nullopt;
+    // A packed number has at least one byte.
+    if (field.content == Content::kNumbers) sum += length * kNumberPartBytes;
+    at += length;
   }
-  return true;
 }
 
 }  // namespace pando::api

@@ -10,11 +10,12 @@
 
 #include <google/protobuf/descriptor.h>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string_view>
-#include <vector>
 
 #include "model/reply.h"
 
@@ -29,21 +30,23 @@ class MessageParts {
                                      std::string_view message, size_t* bytes);
 
  private:
-  struct Layout;
+  // This is what follows a tag.
+  enum class Content : uint8_t { kBytes, kMessage, kNumbers, kVarint, kFixed32, kFixed64, kGroup };
   struct Field {
-    uint32_t wire_type = ~uint32_t{0};  // A number that no field has matches no wire type.
-    uint32_t bytes = 0;                 // Each occurrence takes this much memory.
-    bool is_list_of_numbers = false;
-    const Layout* message = nullptr;
+    uint32_t bytes = 0;  // Each occurrence takes this much memory.
+    Content content = Content::kGroup;
+    const Field* message = nullptr;  // This is Layout::by_tag of a message.
   };
+  // A tag is a field's number times 8, plus its wire type. No request has numbers above 31.
+  static constexpr size_t kTagsMax = 256;
   struct Layout {
-    std::vector<Field> by_number;
+    std::array<Field, kTagsMax> by_tag;
     size_t bytes_max = 0;  // This applies if the message is a whole request.
   };
 
   const Layout& LayoutOf(const google::protobuf::Descriptor* type);
-  // Returns false if `message` is malformed.
-  static bool AddParts(const Layout& layout, std::string_view message, int depth, size_t* bytes);
+  // Returns none if `message` is malformed.
+  static std::optional<size_t> SumOfParts(const Field* fields, std::string_view message);
 
   std::map<const google::protobuf::Descriptor*, Layout> layouts_;
 };
