@@ -17,7 +17,6 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "admission/rate_limiter.h"
-#include "admission/tree_reserve.h"
 #include "base/exit.h"
 #include "base/rng.h"
 #include "base/time.h"
@@ -167,7 +166,6 @@ class Context {
   Joins joins;
   RecentLoad load;
   admission::RateLimiter limiter;
-  admission::TreeReserve reserve;
 
  private:
   // The event loop sets the time and begins the shutdown.
