@@ -307,12 +307,6 @@ spec:
                   key: cluster-id
                   name: pando-cluster-id
                   optional: true
-            - name: PANDO_HOLD_UPGRADES
-              valueFrom:
-                configMapKeyRef:
-                  key: hold-upgrades
-                  name: pando-upgrades
-                  optional: true
             - name: POD_PREFIX
               value: pando-
             - name: POD_DOMAIN

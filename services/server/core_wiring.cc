@@ -67,7 +67,7 @@ replica::Options Server::ReplicaOptions() const {
   if (!config_.advertises_zookeeper.has_value() && member.zookeeper_address.empty()) {
     options.zookeeper_address_if_others_publish = DefaultZooKeeperAddress(config_.ports);
   }
-  member.version_min = config_.holds_upgrades ? model::kVersionMinOfHolder : kMachineVersionMin;
+  member.version_min = model::kVersionMinOfHolder;
   member.version_max = kMachineVersionMax;
   for (const InitialMember& initial : config_.initial_cluster) {
     model::Member other;

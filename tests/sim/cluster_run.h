@@ -88,6 +88,7 @@ class Cluster {
   void Split(const std::set<model::ServerId>& side, bool one_way);
   void LowerTimingsButTheLeaders();
   void ReplaceLostMembers();
+  void FinalizeUpgrade();
   void Join();
   void PromoteConcurrently();
   void Promote(model::ServerId id);

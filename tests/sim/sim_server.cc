@@ -125,7 +125,7 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
       .id = options_.id,
       .storage = storage_,
       .peer_address = AddressOfHost(options_.advertised_host ? options_.advertised_host : host()),
-      .version_min = options_.holds_upgrades ? model::kVersionMinOfHolder : 1,
+      .version_min = model::kVersionMinOfHolder,
       .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(

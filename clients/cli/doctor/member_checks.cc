@@ -285,18 +285,13 @@ Findings CheckVersions(const Examination& examination) {
 
 // Reports an upgrade that is complete but not final. CheckVersions reports an incomplete one.
 Findings CheckUpgrade(const Examination& examination) {
-  bool is_held = false;
   int64_t current = 0;
   int64_t supported = kDiagnosticsNumberMax;
   for (const ServerState& server : examination.servers) {
-    const auto hold = server.says.settings.find("hold-upgrades");
-    is_held = is_held || (hold != server.says.settings.end() && hold->second == "on");
     current = std::max(current, server.says.machine_version);
     supported = std::min(supported, server.says.machine_version_max);
   }
-  if (!is_held || current == 0 || current >= supported || !CheckVersions(examination).empty()) {
-    return {};
-  }
+  if (current == 0 || current >= supported || !CheckVersions(examination).empty()) return {};
   return {{Severity::kNote,
            "upgrade-not-final",
            {},

@@ -74,6 +74,15 @@ absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
                                   : InvalidValue(text, "must be learner or voter");
 }
 
+absl::Status CheckHoldsUpgrades(std::string_view text) {
+  bool holds = false;
+  PANDO_RETURN_IF_ERROR(BindSwitch(&holds).set(text));
+  if (holds) return absl::OkStatus();
+  return InvalidValue(text,
+                      "upgrades are always held: remove this setting, and run `pando "
+                      "finalize-upgrade` after each upgrade");
+}
+
 absl::Status SetClusterId(std::string_view text, replica::Options* to) {
   to->needs_bootstrap = true;
   if (text == "unknown") return absl::OkStatus();
@@ -272,9 +281,8 @@ std::vector<Flag> MemberFlags(Config& config) {
       {"self-repair", "SWITCH", BindSwitch(&config.replica.self_repair),
        "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
        "take this member's place again"},
-      {"hold-upgrades", "SWITCH", BindSwitch(&config.holds_upgrades),
-       "Keep the way back to the previous release open after an upgrade, and its new features off, "
-       "until `pando finalize-upgrade`. One member with this flag holds all"},
+      // Configuration files of earlier releases have this setting. --help does not list it.
+      {"hold-upgrades", "SWITCH", Binding{CheckHoldsUpgrades}, nullptr},
   };
 }
 

@@ -135,6 +135,15 @@ func (e *Ensemble) TransferLeadership(to int) error {
 		})
 }
 
+// FinalizeUpgrade does what `pando finalize-upgrade` does.
+func (e *Ensemble) FinalizeUpgrade() error {
+	return e.change("finalize the upgrade",
+		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
+			_, err := service.FinalizeUpgrade(ctx, &pandov1.FinalizeUpgradeRequest{})
+			return err
+		})
+}
+
 // change calls `order` for one server after another until it succeeds. It may be called repeatedly.
 func (e *Ensemble) change(what string,
 	order func(context.Context, pandov1.ClusterServiceClient) error) error {

@@ -6,7 +6,7 @@
 //   3. While all servers are ready, any one of them may be stopped.
 //   4. Once the faults have ended, a majority with its data is enough to bring all servers back, if
 //      need be by the advice that they give.
-//   5. An upgrade that a member holds can be rolled back until a command makes it final.
+//   5. An upgrade can be rolled back until a command makes it final.
 //   6. After any steps, the last backup can be restored as the manual says.
 //
 // Some situations cannot be told from harmless ones by any server. The run ends when it gets into
@@ -43,8 +43,7 @@ class Site {
   struct Setup {
     bool grown = false;   // Server 1 founded the ensemble alone, and the others joined it.
     bool has_id = false;  // The servers have --cluster-id.
-    // The servers have --hold-upgrades, and were all upgraded after the founding.
-    bool upgraded = false;
+    bool upgraded = false;  // The servers were all upgraded after the founding.
   };
 
   explicit Site(Setup setup) : setup_(setup) {
@@ -291,7 +290,6 @@ class Site {
     if (setup_.grown && id != 1) flags.join = std::exchange(flags.initial, {});
     flags.needs_bootstrap = setup_.has_id;
     if (setup_.has_id) flags.cluster = kId;
-    flags.holds_upgrades = setup_.upgraded;
     return flags;
   }
 
@@ -358,7 +356,6 @@ class Site {
   static void Configure(const Host& host) {
     host.volume->Configure(host.flags);
     host.volume->SetMachineVersion(host.version);
-    host.volume->SetHoldsUpgrades(host.flags.holds_upgrades && host.version == kNextVersion);
   }
   void RestartOn(uint64_t id, SimServer* volume) {
     Stop(id);
@@ -520,11 +517,6 @@ class Site {
 
   // Checks the fifth rule. A server that is too old for the ensemble also breaks the fourth.
   void CheckHold(const machine::Machine& machine) {
-    may_be_final_ |=
-        std::all_of(members_.members.begin(), members_.members.end(), [this](const auto& member) {
-          const Host& host = hosts_.at(member.id.value());
-          return host.version == kNextVersion && !host.flags.holds_upgrades;
-        });
     if (!may_be_final_ && machine.version() == kNextVersion) Fail("the upgrade was not held");
   }
 
@@ -561,7 +553,7 @@ class Site {
   std::vector<std::string> acknowledged_;
   uint64_t writes_ = 0;
   bool shrunk_ = false;
-  // A command has made the upgrade final, or there was a time when no member held it.
+  // A command may have made the upgrade final.
   bool may_be_final_ = false;
   // The current step has stopped a server that may have refused its callers. They wait for longer
   // than its next process listens before it founds an ensemble alone.
