@@ -173,13 +173,6 @@ replica::Observer Server::Observe() {
                 {{"error", static_cast<std::string>(marked.message())}});
     }
   };
-  observer.on_claimed = [this](model::ClusterId cluster) {
-    if (const absl::Status marked = opened_.data_dir->RecordClaim(cluster); !marked.ok()) {
-      base::Log(base::Severity::kError,
-                "cannot record that another ensemble claims this server; do not start it as it is",
-                {{"error", static_cast<std::string>(marked.message())}});
-    }
-  };
   observer.on_lineage = [this](const model::Lineage& lineage) {
     return store::StoreLineage(opened_.disk.get(), lineage);
   };

@@ -88,7 +88,7 @@ TEST_F(MembersTest, NewLeaderRefusesConnectedWipedMember) {
 // A server of another cluster answers at a member's address (NuRaft 504, 640).
 TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
   options_.self_repair = false;
-  OmitClusterId();
+  FormWithoutCommand();
   StartThree();
   servers_.at(follower_)->Kill();
   options_.initial = {ServerId(follower_)};
@@ -99,8 +99,7 @@ TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
   Start(follower_);
   schedule_.RunFor(seconds(10));
   EXPECT_TRUE(HasReported(leader_, "refuses this one: WRONG_CLUSTER"));
-  EXPECT_NE(servers_[follower_]->stop_reason().find("has founded an ensemble alone"),
-            std::string::npos);
+  EXPECT_EQ(servers_[follower_]->stop_reason(), "");
   EXPECT_NE(servers_[follower_]->cluster(), ReplicaOf(leader_).machine().cluster());
   EXPECT_TRUE(Write(leader_, "a")->ok());
 }

@@ -165,9 +165,6 @@ replica::Observer SimServer::Observer(store::DataDir* dir) {
     CHECK(store::ForbidPuttingBack(disk_.get()).ok());
     dir->JoinCluster(cluster).IgnoreError();
   };
-  observer.on_claimed = [dir](model::ClusterId cluster) {
-    dir->RecordClaim(cluster).IgnoreError();
-  };
   observer.on_lineage = [this](const model::Lineage& lineage) {
     return store::StoreLineage(disk_.get(), lineage);
   };
@@ -260,7 +257,6 @@ void SimServer::Start() {
   recovered.lineage = store::ReadLineage(disk_.get()).value();
   recovered.unfinished = started->unfinished;
   recovered.yielded_to = started->yielded_to;
-  recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,
                     .previous = log.previous.index,

@@ -182,6 +182,7 @@ class Dev {
     while (!signals_.Stopped()) {
       if (const auto ended = servers_.TakeEnded()) return EndedByItself(*ended);
       if (servers_.Serves(id)) break;
+      if (id == 1 && founders_ > 1) servers_.Bootstrap();
       if (Clock::now() - told >= kTellEvery) {
         told = Clock::now();
         Note(absl::StrCat("server ", id, " does not serve yet; still waiting", LogHint(id)));

@@ -37,8 +37,8 @@ StatesById ServersWithoutEnsemble(const Examination& examination) {
 }
 
 std::string ClusterIdSetting(const v1::ServerState& server) {
-  if (server.configured_cluster_id() != 0) return ClusterIdText(server.configured_cluster_id());
-  return server.needs_bootstrap() ? "unknown" : "none";
+  const uint64_t configured = server.configured_cluster_id();
+  return configured != 0 ? ClusterIdText(configured) : "unknown";
 }
 
 std::string AdviceOnForming(const StatesById& servers) {

@@ -26,7 +26,7 @@ bool MayHaveOurLog(const ServerView& self, const io::PeerHello& hello) {
   return hello.cluster || hello.origin == 0 || hello.origin == self.origin.of_restore();
 }
 
-Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Caller& caller) {
+Verdict JudgeEnsemble(const ServerView& self, const KnownEnsembles& known, const Caller& caller) {
   const io::PeerHello& hello = caller.hello;
   if (self.cluster && hello.cluster == self.cluster) {
     if (!IsFoundedAgain(self, hello.origin, self.IsMember(hello))) return {};
@@ -34,13 +34,13 @@ Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Call
             .detail = absl::StrCat("servers ", hello.id.value(), " and ", self.flags.id.value(),
                                    " belong to two ensembles that were founded with the same id")};
   }
-  if (hello.cluster && (self.cluster || !guesses.Accepts(self, hello))) {
-    const model::ClusterId known = self.cluster ? self.cluster : self.flags.cluster;
+  if (hello.cluster && (self.cluster || !known.Accepts(self, hello))) {
+    const model::ClusterId own = self.cluster ? self.cluster : self.flags.cluster;
     return {.kind = Kind::kOtherEnsemble,
             .detail = absl::StrCat(
                 "server ", hello.id.value(), " belongs to cluster ",
                 model::ClusterIdText(hello.cluster),
-                known ? ", and this is cluster " + model::ClusterIdText(known)
+                own ? ", and this is cluster " + model::ClusterIdText(own)
                       : ", for which no server of this one's --initial-cluster or --join vouches")};
   }
   // Until a restored ensemble has a cluster id, its servers recognise each other by their backup.
@@ -56,8 +56,8 @@ Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Call
 
 // Only a leader refuses a server because of the membership, since a follower's may be outdated. But
 // no server lets another one replace a connected member, whose messages would then be ignored.
-Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller) {
-  if (Verdict verdict = JudgeEnsemble(self, guesses, caller); verdict.kind != Kind::kAccepted) {
+Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Caller& caller) {
+  if (Verdict verdict = JudgeEnsemble(self, known, caller); verdict.kind != Kind::kAccepted) {
     return verdict;
   }
   const io::PeerHello& hello = caller.hello;

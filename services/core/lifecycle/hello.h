@@ -6,7 +6,7 @@
 #include <string>
 
 #include "io/peers.h"
-#include "lifecycle/legacy/guesses.h"
+#include "lifecycle/known_ensembles.h"
 #include "lifecycle/server_view.h"
 
 namespace pando::lifecycle {
@@ -36,7 +36,7 @@ struct Verdict {
   std::string detail = {};
 };
 
-Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller);
+Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Caller& caller);
 
 // Returns true if data that has this server's cluster id and the given `origin` belongs to a
 // different ensemble, which was founded with the same id. `shares_member` is true if some data

@@ -23,7 +23,8 @@ struct Flags {
   // joins an existing ensemble.
   model::Membership initial_membership;
   // If set, this server takes part in forming a new ensemble only on an operator's command
-  // (replica/members/bootstrap.h), or with the data of a restore.
+  // (replica/members/bootstrap.h), or with the data of a restore. It is set for all servers but two
+  // kinds: a lone one that no other machine can call, and the founders that a takeover has chosen.
   bool needs_bootstrap = false;
   // If set, this server belongs only to this ensemble, or to one that has replaced it
   // (model::IsOrReplaces). REQUIRES: `needs_bootstrap`.

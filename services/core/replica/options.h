@@ -93,8 +93,6 @@ struct Recovered {
   std::optional<model::ClusterId> set_aside = std::nullopt;
   // The ensemble that was reported to Observer::on_cluster for this directory, if any.
   model::ClusterId cluster = {};
-  // The ensemble that was last reported to Observer::on_claimed for this directory, if any.
-  model::ClusterId claimed_by = {};
   // If this server has restarted for a restore or a recovery, and that has failed, this is the
   // reason.
   std::string succession_error = {};

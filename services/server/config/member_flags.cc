@@ -8,6 +8,7 @@
 
 #include "absl/strings/ascii.h"
 #include "absl/strings/str_cat.h"
+#include "base/host_name.h"
 #include "base/text.h"
 #include "config/flags.h"
 #include "model/limits.h"
@@ -217,7 +218,19 @@ absl::Status CompleteCluster(ParsedFlags* parsed) {
   return absl::OkStatus();
 }
 
+// An empty directory may be a volume that is not mounted. So a server founds an ensemble without a
+// command only if it lists no other server, and no other machine can have joined it.
+bool MayHavePeers(const Config& config) {
+  return config.initial_cluster.size() != 1 ||
+         (config.ports.listens_to_peers && !IsLoopback(config.ports.peer.listen.host));
+}
+
 }  // namespace
+
+bool IsLoopback(const std::string& host) {
+  const std::string canonical = base::CanonicalHost(host);
+  return canonical == "localhost" || canonical == "::1" || canonical.starts_with("127.");
+}
 
 std::vector<Flag> MemberFlags(Config& config) {
   return {
@@ -265,12 +278,12 @@ std::vector<Flag> MemberFlags(Config& config) {
        "these addresses, and before 5.6 drops its chroot"},
       {"cluster-id", "ID", BindClusterId(&config.replica),
        "Id of this server's ensemble, in hexadecimal. The server then follows no other ensemble, "
-       "and founds one only through `pando bootstrap`. With the value unknown, that command "
-       "chooses the id"},
+       "and even a single one founds it only through `pando bootstrap`. With the value unknown, "
+       "that command chooses the id"},
       {"initial-cluster", "ID=HOST:PORT,...", Bind(&config.initial_cluster, SetInitialCluster),
-       "Peer addresses of the servers that form a new ensemble (default: only this server). It "
-       "does not change the members later, but keep it: a server that has lost its data asks "
-       "these"},
+       "Peer addresses of the servers that `pando bootstrap` makes a new ensemble (default: only "
+       "this server). It does not change the members later, but keep it: a server that has lost "
+       "its data asks these"},
       {"join", "HOST:PORT,...", Bind(&config.join, SetJoin),
        "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
        "Ignored once this server is a member"},
@@ -288,7 +301,9 @@ std::vector<Flag> MemberFlags(Config& config) {
 
 absl::Status CompleteMemberFlags(ParsedFlags* parsed) {
   PANDO_RETURN_IF_ERROR(CompletePorts(parsed->config));
-  return CompleteCluster(parsed);
+  PANDO_RETURN_IF_ERROR(CompleteCluster(parsed));
+  if (MayHavePeers(parsed->config)) parsed->config.replica.needs_bootstrap = true;
+  return absl::OkStatus();
 }
 
 }  // namespace pando::server

@@ -6,7 +6,6 @@
 #include "absl/strings/str_join.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
-#include "base/host_name.h"
 #include "base/quantity.h"
 #include "base/text.h"
 #include "config/administrators.h"
@@ -16,11 +15,6 @@
 
 namespace pando::server {
 namespace {
-
-bool IsLoopback(const std::string& host) {
-  const std::string canonical = base::CanonicalHost(host);
-  return canonical == "localhost" || canonical == "::1" || canonical.starts_with("127.");
-}
 
 // Returns the flags of the ports that other machines can reach without TLS.
 std::vector<std::string> FindUnencryptedPorts(const Config& config) {

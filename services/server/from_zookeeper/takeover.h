@@ -73,7 +73,8 @@ class Takeover {
   // Writes `record` to the fence, and then publishes it on the election port.
   absl::Status Store(const takeover::Record& record);
   // Restores the backup of the decided plan, if this server is one of its voters and has that
-  // backup. Then records the phase kDone.
+  // backup. For a plan without data, it creates an empty directory, and puts its storage id into
+  // this server's copy of the plan. Then records the phase kDone.
   absl::Status Install();
   // Waits until another voter names this server's host, if neither zoo.cfg nor the plan has it.
   absl::Status LearnOwnHost();

@@ -48,11 +48,14 @@ class Site {
 
   explicit Site(Setup setup) : setup_(setup) {
     FoundOtherEnsemble();
+    // A server without an id takes part in no bootstrap once another ensemble has called it.
+    for (const uint64_t other : {4U, 5U}) network_.Block(model::ServerId(other), model::ServerId(2));
     for (uint64_t id = 1; id <= kHosts; ++id) {
       hosts_[id] = {.flags = RightFlags(id), .volume = NewVolume(id)};
       Start(id);
     }
-    if (setup_.has_id) Ask(1, {.body = io::Bootstrap{}});
+    Ask(1, {.body = io::Bootstrap{}});
+    ApplyPartitions();
     schedule_.RunFor(kSettleTime);
     if (!AllReady() || ClusterOf(1) != ClusterOf(2)) {
       Fail("the ensemble has not formed");
@@ -101,11 +104,11 @@ class Site {
     hosts_.at(id).cut_off = !hosts_.at(id).cut_off;
     ApplyPartitions();
   }
-  // The flags fall back to the defaults, which name no other server and no id, or are corrected.
+  // The flags lose the id and all other servers, or are corrected.
   void LoseOrCorrectFlags(uint64_t id) {
     Host& host = hosts_.at(id);
     host.has_default_flags = !host.has_default_flags;
-    host.flags = host.has_default_flags ? SimServerOptions{.initial = {model::ServerId(id)}}
+    host.flags = host.has_default_flags ? SimServerOptions{.initial = {model::ServerId(id)}, .needs_bootstrap = true}
                                         : RightFlags(id);
     Stop(id);
     Start(id);
@@ -236,7 +239,6 @@ class Site {
   void Settle() {
     Watch(kSettleTime);
     if (ended()) return;
-    callers_wait_ = false;
     CheckLeader();
     Write();
   }
@@ -249,7 +251,6 @@ class Site {
       const std::string advice =
           Runs(id) ? host.volume->gauges().not_serving : host.volume->stop_reason();
       if (advice.find("--cluster-id") == std::string::npos || host.flags.cluster) continue;
-      host.flags.needs_bootstrap = true;
       host.flags.cluster = cluster_;
       Stop(id);
       Start(id);
@@ -288,7 +289,7 @@ class Site {
     SimServerOptions flags{.initial = {first, model::ServerId(2), model::ServerId(3)}};
     if (setup_.grown) flags.initial = {first};
     if (setup_.grown && id != 1) flags.join = std::exchange(flags.initial, {});
-    flags.needs_bootstrap = setup_.has_id;
+    flags.needs_bootstrap = true;
     if (setup_.has_id) flags.cluster = kId;
     return flags;
   }
@@ -343,7 +344,6 @@ class Site {
   }
 
   void Stop(uint64_t id) {
-    callers_wait_ |= Runs(id) && (ClusterOf(id) != cluster_ || shrunk_);
     if (Runs(id)) hosts_.at(id).volume->Kill();
     if (id == 2 && others_.at(2)->running()) others_.at(2)->Kill();
   }
@@ -455,41 +455,7 @@ class Site {
       excuse_ = "all servers start on volumes that were not mounted during a restore";
       return;
     }
-    const Host& host = hosts_.at(id);
-    const model::Membership& members = host.volume->replica().raft().membership();
-    const bool is_foreign = members.Find(model::ServerId(4)) != nullptr;
-    if (is_foreign || host.flags.needs_bootstrap) {
-      return Fail(absl::StrCat("server ", id, " serves another ensemble's tree"));
-    }
-    if (members_.Find(model::ServerId(id)) == nullptr) {
-      excuse_ = "a removed server without an id is started empty";
-    } else if (AllEmpty()) {
-      excuse_ = "servers without an id are empty, and no server with the data runs";
-    } else if (host.flags.initial.size() == 1) {
-      CheckLoneFounderStops(id);
-    } else {
-      Fail(absl::StrCat("server ", id, " serves a second ensemble"));
-    }
-  }
-
-  void CheckLoneFounderStops(uint64_t id) {
-    for (auto& [other, host] : hosts_) {
-      const bool calls = ClusterOf(other) == cluster_ && !host.cut_off && !hosts_.at(id).cut_off;
-      if (calls && !callers_wait_)
-        return Fail(absl::StrCat("server ", id, " has founded although it was called"));
-    }
-    excuse_ = "a server without an id and without a list is empty, and nobody calls it in time";
-    EndFaults();
-    // The second start shows that the server remembers.
-    for (const bool restarts : {false, true}) {
-      if (restarts) RestartOn(id, hosts_.at(id).volume);
-      schedule_.RunFor(kSettleTime);
-      // If another empty server has joined it before the call, it is an ensemble like any other.
-      if (Runs(id) && hosts_.at(id).volume->gauges().members > 1) return;
-      if (IsReady(id)) Fail(absl::StrCat("server ", id, " goes on with a second ensemble"));
-      hosts_.at(id).cut_off = true;
-      ApplyPartitions();
-    }
+    Fail(absl::StrCat("server ", id, " serves another ensemble's tree"));
   }
 
   // If the volumes were merely not mounted, they come back one at a time, while the second
@@ -555,9 +521,6 @@ class Site {
   bool shrunk_ = false;
   // A command may have made the upgrade final.
   bool may_be_final_ = false;
-  // The current step has stopped a server that may have refused its callers. They wait for longer
-  // than its next process listens before it founds an ensemble alone.
-  bool callers_wait_ = false;
   std::string failure_;
   std::string excuse_;
 };
