@@ -221,6 +221,9 @@ void Cluster::Check() {
     }
     if (!server.server->running()) continue;
     const replica::Replica& replica = server.server->replica();
+    if (replica.raft().membership().Find(kIntruder) != nullptr) {
+      FailInvariant("a server has joined without a certificate, and nobody has added it");
+    }
     invariants_.Check(id, replica.raft(), committed_before_);
     if (replica.raft().role() == raft::Role::kLeader) {
       truth_.CheckLeader(id, replica.raft().term());

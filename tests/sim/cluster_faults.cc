@@ -157,6 +157,7 @@ bool Cluster::Do(Fault fault) {
     case Fault::kAppliedLogRot:
       return RotAppliedLogs();
     case Fault::kImpostor:
+      StartIntruder(while_it_lasts);
       return StartImpostor(one->id(), while_it_lasts);
     case Fault::kTailRot:
       return RotTail(server, down);

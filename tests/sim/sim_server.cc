@@ -284,7 +284,8 @@ void SimServer::Start() {
          .receive = [store = process->store.get()](const io::StateMark& mark) {
            auto receiver = store->Receive(mark);
            return receiver.ok() ? *std::move(receiver) : nullptr;
-         }});
+         },
+ .has_certificate = options_.has_certificate});
   }
   replica::Adapters adapters;
   adapters.log = process->log.get();

@@ -54,6 +54,7 @@ struct SimServerOptions {
   uint32_t version_floor = model::kOldestServedVersion;  // at most `machine_version_max` counts
   bool self_repair = true;
   bool joins_as_voter = false;
+  bool has_certificate = true;  // a peer's
   raft::Config raft;
   base::Duration wall_offset{0};
   // Called for every entry that this server applies, and for every event that the replica reports.

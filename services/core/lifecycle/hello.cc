@@ -4,6 +4,7 @@
 #include "base/host_name.h"
 #include "lifecycle/formation.h"
 #include "model/lineage.h"
+#include "model/mutant.h"
 
 namespace pando::lifecycle {
 namespace {
@@ -63,7 +64,12 @@ Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Ca
   const io::PeerHello& hello = caller.hello;
   const uint64_t id = hello.id.value();
   const model::Member* member = self.members.Find(hello.id);
-  if (self.leads && member == nullptr && !AsksToJoin(self, caller)) {
+  if (self.leads && member == nullptr && !MayJoin(self, caller)) {
+    if (hello.joins) {
+      return Refused(io::Refusal::kNotAMember, "server ", id,
+                     " has no peer's certificate, so an administrator must run `pando member add ",
+                     id, " ", hello.self.peer_address, hello.wants_vote ? " --voter`" : "`");
+    }
     return Refused(io::Refusal::kNotAMember, "server ", id, " is not a member of the ensemble ",
                    ListText(self.members));
   }
@@ -105,8 +111,11 @@ bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member)
          origin != self.origin.number;
 }
 
-bool AsksToJoin(const ServerView& self, const Caller& caller) {
-  return caller.hello.joins || (caller.is_invited && MayHaveOurLog(self, caller.hello));
+bool MayJoin(const ServerView& self, const Caller& caller) {
+  const io::PeerHello& hello = caller.hello;
+  if (caller.is_invited) return hello.joins || MayHaveOurLog(self, hello);
+  const bool is_configured = self.flags.configured_members.Find(hello.id) != nullptr;
+  return hello.joins && (hello.has_certificate || is_configured || Is(model::Mutant::kAnyoneJoins));
 }
 
 std::string WhyNoReplacement(const ServerView& self, const Caller& caller) {

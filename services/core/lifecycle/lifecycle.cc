@@ -128,7 +128,8 @@ std::string Lifecycle::DescribeWait(const ServerView& self, base::Instant now) c
   if (forming() == nullptr) {
     if (self.flags.join_addresses.empty() || self.cluster) return "";
     return "this server has no data, and waits for a server of its --join to add it to their "
-           "ensemble. Check that those servers run and have a leader";
+           "ensemble. Check that those servers run and have a leader. Unless this server has a "
+           "peer's certificate, an administrator must run `pando member add` for it";
   }
   if (MayForm(now)) return forming()->DescribeMissing();
   if (phase() == Phase::kRestored) {

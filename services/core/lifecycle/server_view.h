@@ -31,6 +31,9 @@ struct Flags {
   model::ClusterId cluster;
   // The servers that are asked to add this one while it belongs to no ensemble.
   std::vector<std::string> join_addresses;
+  // The servers of the zoo.cfg that this server has taken over. An administrator has written their
+  // lines, so each may join at the address in its line.
+  model::Membership configured_members;
   // If this server joins an ensemble, it becomes a voter once it has caught up.
   bool joins_as_voter = false;
   // If this server has lost its data, it replaces the member with its id. As a leader, it lets

@@ -286,7 +286,7 @@ std::vector<Flag> MemberFlags(Config& config) {
        "its data asks these"},
       {"join", "HOST:PORT,...", Bind(&config.join, SetJoin),
        "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
-       "Ignored once this server is a member"},
+       "Needs --peer-tls-cert, or else `pando member add`. Ignored once this server is a member"},
       {"join-as", "ROLE",
        WithDefault(config.replica.joins_as_voter ? "voter" : "learner",
                    Bind(&config.replica.joins_as_voter, SetJoinAsVoter)),

@@ -460,6 +460,7 @@ Config Takeover::ServerConfig() const {
   // of the dataLogDir, they must not found another ensemble.
   config.replica.needs_bootstrap =
       config.given_settings.contains("cluster-id") || !HasFirstDataDir(config, self_.record.plan);
+  config.replica.configured_members = self_.configured;
   // A voter that was added to zoo.cfg after the takeover asks to join. So does a server that has
   // taken over alone, should it lose its data: the others in its zoo.cfg are no founders either.
   const bool has_grown = planned.members.size() == 1 && config.initial_cluster.size() > 1;

@@ -81,7 +81,7 @@ void Founding::OnDataLost(const std::string& witness) {
   if (!ctx_.options.self_repair) {
     return ctx_.Stop(
         base::ExitStatus::kWrongData,
-        what + "check --data-dir, or remove the member and start this server with --join");
+        what + "check --data-dir, or remove the member, add it again, and start this server with --join");
   }
   const model::Phase before = ctx_.life->phase();
   Advance(lifecycle::Event::kDataLost);
@@ -116,7 +116,7 @@ void Founding::CheckFlags(const Recovered& recovered) {
             "--initial-cluster is ",
             lifecycle::ListText(initial),
             ". To keep this data, remove --initial-cluster here, and add other servers with "
-            "--join. To found a new ensemble instead, start all its servers on empty directories"));
+            "`pando member add` and --join. To found a new ensemble instead, start all its servers on empty directories"));
   }
   WarnOfIgnoredFlags();
 }

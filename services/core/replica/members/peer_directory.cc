@@ -462,13 +462,20 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
   if (ctx_.raft.membership().members.empty()) return joiners;
   for (const auto& [id, channel] : channels_.all()) {
     if (ctx_.raft.membership().Find(id) != nullptr ||
-        !AsksToJoin(ctx_.view(), CallerOf(channel.hello)))
+        !MayJoin(ctx_.view(), CallerOf(channel.hello)))
       continue;
     model::Member& joiner = joiners.emplace_back(channel.hello.self);
     joiner.id = id;
     joiner.storage = channel.hello.storage;
     joiner.becomes_voter = channel.hello.wants_vote;
     if (joiner.becomes_voter) joiner.role = model::Member::Role::kLearner;
+    // A line of zoo.cfg admits whoever runs at its address, which FindServerOf finds out.
+    const model::Member* const line = ctx_.options.configured_members.Find(id);
+    if (line != nullptr && !channel.hello.has_certificate && !IsInvited(id) &&
+        !base::SameAddress(line->peer_address, joiner.peer_address)) {
+      joiner.peer_address = line->peer_address;
+      joiner.storage = {};
+    }
   }
   return joiners;
 }
@@ -490,15 +497,18 @@ void PeerDirectory::OnNonMemberAnswered(model::ServerId id) {
   ReviewSoon();
 }
 
-// A member that is to become a voter and has no storage id yet is not given to just any server with
-// its id. That server must ask to join, or have answered at the member's address.
+// A member that has no storage id yet is not given to just any server with its id. That server must
+// have answered at the member's address. It may instead name that address, to which the data then
+// goes, or have a peer's certificate; for a member that is to vote, it must then also ask to join.
 const io::PeerHello* PeerDirectory::FindServerOf(const model::Member& member) const {
   const auto found = channels_.all().find(member.id);
   if (found == channels_.all().end()) return nullptr;
   const io::PeerHello& hello = found->second.hello;
-  const bool fits = member.storage
-                        ? member.storage == hello.storage
-                        : !member.becomes_voter || hello.joins || found->second.has_address;
+  if (member.storage) return member.storage == hello.storage ? &hello : nullptr;
+  const bool is_meant =
+      hello.has_certificate || base::SameAddress(hello.self.peer_address, member.peer_address);
+  const bool fits =
+      found->second.has_address || (is_meant && (!member.becomes_voter || hello.joins));
   return fits ? &hello : nullptr;
 }
 

@@ -94,14 +94,13 @@ class PeerDirectory {
   // That is so once a second, and after ReviewSoon.
   bool TakeReview();
   void ReviewSoon() { next_review_ = ctx_.now(); }
-  // The connected servers that ask to become members.
+  // The connected servers that may become members (lifecycle::MayJoin).
   std::vector<model::Member> Joiners() const;
   // Returns true if the server was removed, and so must not be added just because it asks.
   bool WasRemoved(const model::Member& server) const {
     return retired_.Has(server.storage) && !IsInvited(server.id);
   }
-  // For a leader: if a server with this id connects within the next few seconds, it counts as
-  // asking to join.
+  // For a leader: if a server with this id connects within the next few seconds, it may join.
   void Invite(model::ServerId id);
   // For a leader: notes that a server that is not a member has answered a heartbeat. This proves
   // that it runs at the address of the member with its id.
