@@ -55,6 +55,7 @@ replica::Options Server::ReplicaOptions() const {
   options.storage = opened_.data_dir->identity().storage;
   options.start = opened_.start;
   options.version = kVersion;
+  options.has_peer_port = PeerListenAddress(config_, /*has_peers=*/true).has_value();
   options.administrators = administrators_;
   model::Member member;
   member.id = config_.id;

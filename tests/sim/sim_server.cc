@@ -277,15 +277,16 @@ void SimServer::Start() {
                                           std::move(loaded.wal), post);
   process->log->SetDelay(disk_delay_min_, disk_delay_max_);
   if (options_.network != nullptr) {
-    process->peers = options_.network->Join(
-        {.id = host(),
-         .address = AddressOfHost(host()),
-         .post = post,
-         .receive = [store = process->store.get()](const io::StateMark& mark) {
-           auto receiver = store->Receive(mark);
-           return receiver.ok() ? *std::move(receiver) : nullptr;
-         },
- .has_certificate = options_.has_certificate});
+    process->peers =
+        options_.network->Join({.id = host(),
+                                .address = AddressOfHost(host()),
+                                .post = post,
+                                .receive =
+                                    [store = process->store.get()](const io::StateMark& mark) {
+                                      auto receiver = store->Receive(mark);
+                                      return receiver.ok() ? *std::move(receiver) : nullptr;
+                                    },
+                                .has_certificate = options_.has_certificate});
   }
   replica::Adapters adapters;
   adapters.log = process->log.get();

@@ -43,8 +43,8 @@ std::string DevDataDir(const DevOptions& options, int id);
 std::string DevLogPath(const DevOptions& options, int id);
 
 // Returns the flags of server `id`. The first `founders` servers form the ensemble, and the others
-// join it. `with_data` has the other servers that have a data directory. A lone founder joins these,
-// because it would otherwise found a second ensemble after a wipe.
+// join it. `with_data` has the other servers that have a data directory. A lone founder joins
+// these, because it would otherwise found a second ensemble after a wipe.
 std::vector<std::string> DevArguments(const DevOptions& options, int founders, int id,
                                       const std::vector<int>& with_data = {});
 

@@ -197,7 +197,8 @@ std::optional<Finding> JudgeMajority(const Examination& examination) {
                    {},
                    voters == 1 ? "the ensemble has one voter: if it fails, writes fail"
                                : "the ensemble has two voters: if either fails, writes fail",
-                   "For production, have three: run `pando member add --voter` for each new server, and start it with --join."};
+                   "For production, have three: run `pando member add --voter` for each new "
+                   "server, and start it with --join."};
   }
   if (voters % 2 == 0 && awaiting_vote == 0) {
     return Finding{Severity::kNote,

@@ -42,7 +42,7 @@ Verdict JudgeEnsemble(const ServerView& self, const KnownEnsembles& known, const
                 "server ", hello.id.value(), " belongs to cluster ",
                 model::ClusterIdText(hello.cluster),
                 own ? ", and this is cluster " + model::ClusterIdText(own)
-                      : ", for which no server of this one's --initial-cluster or --join vouches")};
+                    : ", for which no server of this one's --initial-cluster or --join vouches")};
   }
   // Until a restored ensemble has a cluster id, its servers recognise each other by their backup.
   if (self.origin.is_restored && !self.cluster && hello.origin != self.origin.number) {

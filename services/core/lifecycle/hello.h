@@ -42,8 +42,8 @@ Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Ca
 // different ensemble, which was founded with the same id. `shares_member` is true if some data
 // directory is a member of both.
 bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member);
-// Returns true if the caller may become a member: it asks to, and has a peer's certificate or a line
-// in zoo.cfg, or else an administrator has invited it.
+// Returns true if the caller may become a member: it asks to, and has a peer's certificate or a
+// line in zoo.cfg, or else an administrator has invited it.
 bool MayJoin(const ServerView& self, const Caller& caller);
 // Returns why the caller cannot replace the member with its id, or "" if it may.
 std::string WhyNoReplacement(const ServerView& self, const Caller& caller);

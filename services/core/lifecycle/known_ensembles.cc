@@ -56,7 +56,9 @@ bool KnownEnsembles::Accepts(const ServerView& self, const io::PeerHello& caller
          (self.IsMember(caller) || (self.was_bootstrapped && IsListed(self.flags, caller)));
 }
 
-bool KnownEnsembles::TakeOutdatedAnswers() { return std::exchange(has_answers_without_cluster_, false); }
+bool KnownEnsembles::TakeOutdatedAnswers() {
+  return std::exchange(has_answers_without_cluster_, false);
+}
 
 std::string KnownEnsembles::DescribeRefused(const Flags& flags) const {
   const std::string id = model::ClusterIdText(refused_);

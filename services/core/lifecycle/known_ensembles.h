@@ -1,5 +1,5 @@
-// KnownEnsembles says which ensembles a server without data may follow. A leader's call alone proves
-// nothing: the server may have been given the address of a dead member of another ensemble.
+// KnownEnsembles says which ensembles a server without data may follow. A leader's call alone
+// proves nothing: the server may have been given the address of a dead member of another ensemble.
 //
 // If the server has --cluster-id, only that id counts. Otherwise one of these must vouch for the
 // ensemble:

@@ -148,6 +148,16 @@ TEST(Config, OnlyASingleServerDoesWithoutAPeerPort) {
   EXPECT_THAT(Refusal({"--listen-peer", "none", "--join", "a:1"}), HasSubstr("single server"));
 }
 
+TEST(Config, ThePlainZooKeeperPortIsClosedBesideTlsUnlessItIsAskedFor) {
+  const auto listens = [](std::vector<const char*> words) {
+    words.insert(words.end(), {"--tls-cert=a.crt", "--tls-key=a.key"});
+    return Serve(std::move(words)).ports.listens_to_zookeeper;
+  };
+  EXPECT_FALSE(listens({}));
+  EXPECT_TRUE(listens({"--listen-zookeeper=127.0.0.1:7403"}));
+  EXPECT_TRUE(listens({"--tls-optional=zookeeper"}));
+}
+
 TEST(Config, FlagsOverrideTheSettingsOfZooKeeper) {
   const TextFile file(
       "dataDir=/zk\ndataLogDir=/log\nclientPort=2181\ntickTime=2000\n"

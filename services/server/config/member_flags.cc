@@ -149,6 +149,12 @@ Address DefaultAdvertiseAddress(const Address& listen, const std::string& host_n
   return {host_name.empty() ? "localhost" : host_name, listen.port};
 }
 
+// Returns true if clients must use TLS, so that a port without it would be a way around that.
+bool RequiresTlsOfClients(const Config& config) {
+  return !config.client_tls.certificate.empty() && !config.tls_optional.client &&
+         !config.tls_optional.zookeeper;
+}
+
 absl::Status CompletePorts(Config& config) {
   struct ListeningPort {
     Address listen;
@@ -258,7 +264,8 @@ std::vector<Flag> MemberFlags(Config& config) {
       {"listen-zookeeper", "HOST:PORT",
        BindClosablePort("127.0.0.1:7403", &config.ports.zookeeper,
                         &config.ports.listens_to_zookeeper),
-       "Address for ZooKeeper clients without TLS, or none"},
+       "Address for ZooKeeper clients without TLS, or none. If clients must use TLS, this port is "
+       "closed unless the flag is given"},
       {"listen-zookeeper-tls", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_tls),
        "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. "
        "Disabled by default"},
@@ -300,6 +307,8 @@ std::vector<Flag> MemberFlags(Config& config) {
 }
 
 absl::Status CompleteMemberFlags(ParsedFlags* parsed) {
+  if (!parsed->given.contains("listen-zookeeper") && RequiresTlsOfClients(parsed->config))
+    parsed->config.ports.listens_to_zookeeper = false;
   PANDO_RETURN_IF_ERROR(CompletePorts(parsed->config));
   PANDO_RETURN_IF_ERROR(CompleteCluster(parsed));
   if (MayHavePeers(parsed->config)) parsed->config.replica.needs_bootstrap = true;

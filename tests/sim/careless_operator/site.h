@@ -41,15 +41,16 @@ class Site {
  public:
   static constexpr uint64_t kHosts = 3;
   struct Setup {
-    bool grown = false;   // Server 1 founded the ensemble alone, and the others joined it.
-    bool has_id = false;  // The servers have --cluster-id.
+    bool grown = false;     // Server 1 founded the ensemble alone, and the others joined it.
+    bool has_id = false;    // The servers have --cluster-id.
     bool upgraded = false;  // The servers were all upgraded after the founding.
   };
 
   explicit Site(Setup setup) : setup_(setup) {
     FoundOtherEnsemble();
     // A server without an id takes part in no bootstrap once another ensemble has called it.
-    for (const uint64_t other : {4U, 5U}) network_.Block(model::ServerId(other), model::ServerId(2));
+    for (const uint64_t other : {4U, 5U})
+      network_.Block(model::ServerId(other), model::ServerId(2));
     for (uint64_t id = 1; id <= kHosts; ++id) {
       hosts_[id] = {.flags = RightFlags(id), .volume = NewVolume(id)};
       Start(id);
@@ -108,8 +109,9 @@ class Site {
   void LoseOrCorrectFlags(uint64_t id) {
     Host& host = hosts_.at(id);
     host.has_default_flags = !host.has_default_flags;
-    host.flags = host.has_default_flags ? SimServerOptions{.initial = {model::ServerId(id)}, .needs_bootstrap = true}
-                                        : RightFlags(id);
+    host.flags = host.has_default_flags
+                     ? SimServerOptions{.initial = {model::ServerId(id)}, .needs_bootstrap = true}
+                     : RightFlags(id);
     Stop(id);
     Start(id);
   }

@@ -79,9 +79,10 @@ void Founding::OnDataLost(const std::string& witness) {
       absl::StrCat(witness, " knows server ", ctx_.options.id.value(),
                    " with another data directory, so the data of this one is gone: ");
   if (!ctx_.options.self_repair) {
-    return ctx_.Stop(
-        base::ExitStatus::kWrongData,
-        what + "check --data-dir, or remove the member, add it again, and start this server with --join");
+    return ctx_.Stop(base::ExitStatus::kWrongData,
+                     what +
+                         "check --data-dir, or remove the member, add it again, and start this "
+                         "server with --join");
   }
   const model::Phase before = ctx_.life->phase();
   Advance(lifecycle::Event::kDataLost);
@@ -105,8 +106,8 @@ void Founding::CheckFlags(const Recovered& recovered) {
   const model::Membership& members = ctx_.raft.membership();
   // The check applies only to an ensemble that was founded by one server. An ensemble that has
   // shrunk to one server may rightly still have its original, longer --initial-cluster.
-  const bool founded_alone = WasFoundedAlone(ctx_.view(), recovered.formation,
-                                                        ctx_.state.machine().config_revision());
+  const bool founded_alone =
+      WasFoundedAlone(ctx_.view(), recovered.formation, ctx_.state.machine().config_revision());
   const model::Membership& initial = ctx_.options.initial_membership;
   if (founded_alone && members.members.size() == 1 && initial.members.size() > 1) {
     return ctx_.Stop(
@@ -116,7 +117,8 @@ void Founding::CheckFlags(const Recovered& recovered) {
             "--initial-cluster is ",
             lifecycle::ListText(initial),
             ". To keep this data, remove --initial-cluster here, and add other servers with "
-            "`pando member add` and --join. To found a new ensemble instead, start all its servers on empty directories"));
+            "`pando member add` and --join. To found a new ensemble instead, start all its servers "
+            "on empty directories"));
   }
   WarnOfIgnoredFlags();
 }

@@ -196,7 +196,8 @@ bool PeerDirectory::CheckEnsembleOf(const io::PeerHello& caller) {
   // Raft terms of different ensembles.
   if (FollowsOtherThan(caller.cluster)) return false;
   const model::ClusterId own = ctx_.state.cluster();
-  if (own ? !caller.cluster || caller.cluster == own : ctx_.known_ensembles->Accepts(ctx_.view(), caller))
+  if (own ? !caller.cluster || caller.cluster == own
+          : ctx_.known_ensembles->Accepts(ctx_.view(), caller))
     return true;
   const std::vector<io::ChannelId> ids = channels_.all().at(caller.id).ids;
   for (const io::ChannelId id : ids) {
