@@ -200,17 +200,18 @@ class Ensemble:
 
     They are founded as those of `pando init` are: they have --cluster-id, and the first wait for
     one of them runs `pando bootstrap`, with `self.client_flags`. If `flags` has --cluster-id, that
-    command is left to the test. Without `with_id`, they found the ensemble by themselves."""
+    command is left to the test. Without `with_id`, they have no --cluster-id."""
 
     server_class = Server
 
     def __init__(self, folder, *flags, count=3, with_id=True):
         self.folder = pathlib.Path(folder)
         names = {flag.split("=")[0] for flag in flags}
-        self.awaits_bootstrap = with_id and "--cluster-id" not in names
+        self.awaits_bootstrap = "--cluster-id" not in names
         self.client_flags = []
         if self.awaits_bootstrap:
-            flags += (f"--cluster-id={secrets.randbits(62) | 1 << 62:016x}",)
+            if with_id:
+                flags += (f"--cluster-id={secrets.randbits(62) | 1 << 62:016x}",)
             if names & {"--super-digest", "--admin-identity", "--sasl-super-users"}:
                 flags += ("--admin-credential=on",)
         self.flags = flags

@@ -4,7 +4,7 @@
 # so does any server whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
 id=${POD_NAME##*-}
 
-# Without this variable, servers on empty volumes would found an ensemble by themselves.
+# --closed-root needs this variable, even if the release has no id.
 export PANDO_CLUSTER_ID="${PANDO_CLUSTER_ID:-unknown}"
 
 # Older versions of the chart put this mark on the data of a server that was removed from the ensemble.

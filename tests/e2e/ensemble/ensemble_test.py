@@ -37,6 +37,8 @@ class Formation(harness.TestCase):
             self.addCleanup(ensemble.close)
             for server in ensemble.servers.values():
                 server.spawn()
+            self.popen([harness.PANDO, "bootstrap", "--timeout=60s"], env=ensemble.environment(),
+                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             for server in ensemble.servers.values():
                 harness.wait_until(lambda: server.http("/readyz")[0] == 200, "ready")
                 self.assertIn(" serving client=", server.log())

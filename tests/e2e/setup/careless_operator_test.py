@@ -28,6 +28,7 @@ class Site(careless.Site):
 
     def __init__(self, test, folder, has_partitions):
         self.ensemble = harness.Ensemble(folder, with_id=False)
+        self.ensemble.awaits_bootstrap = False
         test.addCleanup(self.ensemble.close)
         super().__init__(test, list(self.ensemble.servers.values()))
         # The proxies that make partitions slow the servers down, so only some runs have them.

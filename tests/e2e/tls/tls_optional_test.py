@@ -96,6 +96,8 @@ class Case(harness.TestCase):
     def ensemble(self, *states, flags=()):
         ensemble = Ensemble(self.folder, *flags, count=len(states), with_id=False)
         self.addCleanup(ensemble.close)
+        if states[0] != OFF:
+            ensemble.client_flags = self.certs.client_flags()
         for server, state in zip(ensemble.servers.values(), states, strict=True):
             server.certs = self.certs
             server.enter(state)
