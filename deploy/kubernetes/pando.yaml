@@ -283,6 +283,17 @@ spec:
                 --initial-count "$INITIAL_REPLICAS" --address-pattern "$POD_PREFIX{}.$POD_DOMAIN:7400" --known-host "$KNOWN_HOST") ||
                 [ -e "$PANDO_DATA_DIR/identity" ]
               if [ "$plan" = form ]; then exec pandod --id "$id" --initial-cluster "$INITIAL_CLUSTER" "$@"; fi
+              
+              # A server without a peer's certificate must be added by an administrator. The resize job does that, but not at the
+              # installation, and not after `kubectl scale`. Only a server without data names this step, so a removed one stays out.
+              add_if_waiting() {
+                while sleep 2 && kill -0 $$ && ! why=$(pando --timeout 2s health 2>&1); do
+                  case $why in
+                    *"member add"*) pando --endpoints "$CLIENT_SERVICE" member add "$id" "$PANDO_ADVERTISE_PEER" --voter >/dev/null || true ;;
+                  esac
+                done
+              }
+              if [ -z "${PANDO_PEER_TLS_CERT:-}" ]; then add_if_waiting & fi
               exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"
           env:
             - name: POD_NAME

@@ -82,7 +82,8 @@ class Start(Script):
         code, output, calls = self.run_script(POD_NAME=pod, PANDO_DATA_DIR=str(self.data),
                                               **environment)
         self.assertEqual(code, 0, output)
-        words = calls[-1].split(" ", 3)
+        (start,) = (call for call in calls if call.startswith("pandod "))
+        words = start.split(" ", 3)
         self.assertEqual(words[:3], ["pandod", "--id", pod.rsplit("-", 1)[1]])
         return words[3]
 
@@ -97,6 +98,24 @@ class Start(Script):
         self.data.mkdir(parents=True)
         (self.data / "identity").touch()
         self.assertEqual(self.started_with("pando-1"), self.JOINS)
+
+    def test_a_server_that_waits_to_join_is_added_unless_it_has_a_certificate(self):
+        # The server runs until it is added, for at most TURNS tenths of a second.
+        (self.bin / "pandod").write_text(
+            '#!/bin/sh\nfor _ in $(seq "$TURNS"); do\n'
+            '  if grep -q "member add" "$STATE/calls"; then break; fi; /bin/sleep 0.1\ndone')
+        (self.bin / "pando").write_text(FAKE.replace("exit 69", 'echo "$WHY"; exit 69'))
+        self.answer("sleep")
+        add = "pando --endpoints pando:7400 member add 4 pando-4.peers:7401 --voter"
+        for why, certificate, adds in (("run `pando member add`", "", True),
+                                       ("run `pando member add`", "tls.crt", False),
+                                       ("the server knows no leader", "", False)):
+            (self.folder / "calls").unlink(missing_ok=True)
+            _, _, calls = self.run_script(
+                POD_NAME="pando-4", PANDO_DATA_DIR=str(self.data), WHY=why,
+                PANDO_ADVERTISE_PEER="pando-4.peers:7401", PANDO_PEER_TLS_CERT=certificate,
+                TURNS="300" if adds else "10")
+            self.assertEqual(add in calls, adds, (why, certificate))
 
     def test_a_release_that_has_joined_never_forms_an_ensemble(self):
         self.answer("plan-start 2", "form\n")

@@ -192,6 +192,7 @@ class Founding(harness.TestCase):
         first = self.server().start()
         joiner = self.server(f"--join=127.0.0.1:{first.ports[1]}", server_id=2,
                              data_dir=self.folder / "second")
+        first.pando("member", "add", 2, f"127.0.0.1:{joiner.ports[1]}")
         joiner.start()
         first.stop()
         status, output = first.run_to_end("--listen-peer=none")
