@@ -71,7 +71,7 @@ std::string KnownEnsembles::DescribeRefused(const Flags& flags) const {
   return absl::StrCat(call,
                       "no server of --initial-cluster or --join vouches for that ensemble. If this "
                       "server belongs to it, start it with --cluster-id ",
-                      id, ". Otherwise give it the id of its own ensemble, or a new one");
+                      id, ", and otherwise with an id of its own");
 }
 
 }  // namespace pando::lifecycle
