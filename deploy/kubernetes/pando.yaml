@@ -283,7 +283,7 @@ spec:
                 --initial-count "$INITIAL_REPLICAS" --address-pattern "$POD_PREFIX{}.$POD_DOMAIN:7400" --known-host "$KNOWN_HOST") ||
                 [ -e "$PANDO_DATA_DIR/identity" ]
               if [ "$plan" = form ]; then exec pandod --id "$id" --initial-cluster "$INITIAL_CLUSTER" "$@"; fi
-              
+
               # A server without a peer's certificate must be added by an administrator. The resize job does that, but not at the
               # installation, and not after `kubectl scale`. Only a server without data names this step, so a removed one stays out.
               add_if_waiting() {
