@@ -287,7 +287,8 @@ spec:
               # A server without a peer's certificate must be added by an administrator. The resize job does that, but not at the
               # installation, and not after `kubectl scale`. Only a server without data names this step, so a removed one stays out.
               add_if_waiting() {
-                while sleep 2 && kill -0 $$ && ! why=$(pando --timeout 2s health 2>&1); do
+                # The braces keep Kubernetes from taking the two dollar signs for one.
+                while sleep 2 && kill -0 "${$}" && ! why=$(pando --timeout 2s health 2>&1); do
                   case $why in
                     *"member add"*) pando --endpoints "$CLIENT_SERVICE" member add "$id" "$PANDO_ADVERTISE_PEER" --voter >/dev/null || true ;;
                   esac

@@ -84,7 +84,7 @@ TEST_F(HeldUpgradeTest, AFollowerDeclaresItFinalAndTheNextOneIsHeldAgain) {
   EXPECT_EQ(Version(), kOld);
   const uint64_t follower = Leader() % 3 + 1;
   EXPECT_TRUE(Finalize(follower).ok());
-  EXPECT_EQ(Version(), kNew);
+  EXPECT_EQ(ReplicaOf(follower).machine().version(), kNew);
   RestartAll(kNew + 1);
   EXPECT_EQ(Version(), kNew);
 }
