@@ -234,13 +234,13 @@ class Ensemble:
         self.awaits_bootstrap = False
 
     def administer(self, server, *words, **run):
-        """Runs the CLI against `server`, with the credential of its data directory if it has one."""
+        """Runs the CLI against `server`, with its data directory's credential if there is one."""
         credential = server.data_dir / "admin.auth"
         return server.pando(*words, *self.client_flags,
                             *(["--auth-file", credential] if credential.exists() else []), **run)
 
     def add_if_waiting(self, joiner):
-        """Runs `pando member add` for a server that has --join, no data and no peer's certificate."""
+        """Runs `pando member add` for a server with --join, no data and no peer's certificate."""
         names = {word.split("=")[0] for word in joiner.command()}
         if ("--join" not in names or "--peer-tls-cert" in names
                 or "waits for a server of its --join" not in joiner.http("/readyz")[1]):
