@@ -271,7 +271,12 @@ Findings CheckVersions(const Examination& examination) {
   for (const MemberState& member : examination.members) {
     if (!member.version.empty()) binaries[member.version].push_back(member.id);
     if (member.machine_version == 0) continue;
-    machines[absl::StrCat("version ", member.machine_version)].push_back(member.id);
+    // While an upgrade is held, only the server itself shows the newer version that it supports.
+    int64_t supported = member.machine_version;
+    for (const ServerState& server : examination.servers) {
+      if (server.says.id == member.id) supported = server.says.machine_version_max;
+    }
+    machines[absl::StrCat("version ", supported)].push_back(member.id);
   }
   if (binaries.size() <= 1 && machines.size() <= 1) return {};
   return {{Severity::kWarning,

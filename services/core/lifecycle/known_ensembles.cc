@@ -68,10 +68,11 @@ std::string KnownEnsembles::DescribeRefused(const Flags& flags) const {
     return absl::StrCat(call, "--cluster-id names ", model::ClusterIdText(flags.cluster),
                         ". Check which of the two this server belongs to");
   }
+  // This must fit into the detail of an error, after the words of a refused bootstrap.
   return absl::StrCat(call,
-                      "no server of --initial-cluster or --join vouches for that ensemble. If this "
-                      "server belongs to it, start it with --cluster-id ",
-                      id, ", and otherwise with an id of its own");
+                      "no server of --initial-cluster or --join vouches for it. If it is the right "
+                      "one, start it with --cluster-id ",
+                      id, ", else with another id");
 }
 
 }  // namespace pando::lifecycle

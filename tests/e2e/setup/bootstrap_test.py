@@ -163,7 +163,7 @@ class Founding(harness.TestCase):
             server.flags = [members]
         self.spawn_waiting(*new.servers.values())
         self.await_reason(heir, "vouches")
-        self.assertIn("with an id of its own", new.pando("bootstrap", check=False).stderr)
+        self.assertIn("else with another id", new.pando("bootstrap", check=False).stderr)
         for server in new.servers.values():
             server.stop()
             server.flags.append(f"--cluster-id={ID}")
