@@ -88,12 +88,16 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
 
 void Cluster::Bootstrap() {
   if (is_founded_) return;
+  AskForBootstrap(Pick());
+  schedule_.After(seconds(2), [this] { Bootstrap(); });
+}
+
+void Cluster::AskForBootstrap(SimServer* server) {
   io::RequestBatch batch;
   batch.sink = operator_;  // It ignores the reply, whose tag it does not know.
   batch.requests.push_back(
       {.tag = UINT64_MAX, .deadline = schedule_.now() + seconds(2), .body = io::Bootstrap{}});
-  Pick()->Post(std::move(batch));
-  schedule_.After(seconds(2), [this] { Bootstrap(); });
+  server->Post(std::move(batch));
 }
 
 void Cluster::Trace(const std::string& line) {

@@ -240,6 +240,10 @@ void Cluster::CheckNothingIsFoundedAnew() {
   for (auto& [id, server] : servers_) {
     if (!server.removed && !server.lost() && server.server->DeleteLog()) server.server->Start();
   }
+  // Not even a mistaken command may found an ensemble, because they have set their data aside.
+  for (auto& [id, server] : servers_) {
+    if (server.server->running()) AskForBootstrap(server.server.get());
+  }
   Step(schedule_.now() + std::chrono::seconds(2));
   if (Leader() != nullptr) FailInvariant("servers without their data have a leader" + Describe());
 }

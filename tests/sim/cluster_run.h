@@ -63,6 +63,7 @@ class Cluster {
   Server& AddServer(Joins joins);
   // Repeats `pando bootstrap` until the ensemble has been founded.
   void Bootstrap();
+  void AskForBootstrap(SimServer* server);
   SimServer* Pick();
   SimServer* PickRunning();
   SimServer* Leader();
