@@ -6,7 +6,6 @@
 #include <variant>
 
 #include "absl/synchronization/mutex.h"
-#include "absl/synchronization/notification.h"
 #include "api/library_log.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -17,7 +16,6 @@
 #include "data_dir/restart.h"
 #include "data_dir/restore.h"
 #include "from_zookeeper/takeover.h"
-#include "posix/thread.h"
 #include "process/bundled_plugins.h"
 #include "process/service_manager.h"
 #include "process/signals.h"
@@ -41,22 +39,16 @@ int FailToStart(const absl::Status& error) {
   return absl::IsResourceExhausted(error) ? kDiskFull : kCannotStart;
 }
 
-// `takeover` is null unless the server has --from-zookeeper.
-int Serve(const Config& config, Restart* restart, Takeover* takeover = nullptr) {
+int Serve(const Config& config, Restart* restart,
+          std::unique_ptr<machine::Machine> restored = nullptr,
+          std::shared_ptr<tls::Watcher> peer_tls = nullptr) {
   absl::StatusOr<std::unique_ptr<Server>> server =
-      takeover != nullptr
-          ? Server::Start(config, restart, takeover->TakeRestored(), takeover->peer_tls())
-          : Server::Start(config, restart, nullptr, nullptr);
+      Server::Start(config, restart, std::move(restored), std::move(peer_tls));
   if (absl::IsCancelled(server.status())) {
     base::Log(base::Severity::kInfo, "stopped before the data directory could be opened");
     return 0;
   }
   if (!server.ok()) return FailToStart(server.status());
-  absl::Notification stopping;
-  const std::unique_ptr<posix::Thread> election_port =
-      takeover != nullptr
-          ? takeover->election_port().FollowMembers([&] { return (*server)->Status(); }, &stopping)
-          : nullptr;
   NotifyReady();
   WaitForStopSignal([&server, restart] {
     restart->RunIfRequested();
@@ -64,7 +56,6 @@ int Serve(const Config& config, Restart* restart, Takeover* takeover = nullptr) 
     (*server)->Reload();
   });
   restart->Forbid();
-  stopping.Notify();
   (*server)->Stop();
   return 0;
 }
@@ -72,7 +63,7 @@ int Serve(const Config& config, Restart* restart, Takeover* takeover = nullptr) 
 int TakeOverAndServe(const Config& config, Restart* restart) {
   Takeover takeover(config);
   const absl::StatusOr<Config> agreed = takeover.Run();
-  if (agreed.ok()) return Serve(*agreed, restart, &takeover);
+  if (agreed.ok()) return Serve(*agreed, restart, takeover.TakeRestored(), takeover.peer_tls());
   if (!absl::IsCancelled(agreed.status())) return FailToStart(agreed.status());
   base::Log(base::Severity::kInfo, "stopped before the takeover");
   return 0;

@@ -63,7 +63,7 @@ class Snapshots {
   };
   absl::btree_map<model::ServerId, Pin> pins_;
   // The newest received snapshot. It waits here until somebody vouches for its ensemble
-  // (lifecycle/known_ensembles.h).
+  // (lifecycle/legacy/guesses.h).
   std::optional<io::SnapshotReceived> waiting_;
   // The received snapshot that is being installed, if any.
   std::optional<io::SnapshotReceived> installing_;

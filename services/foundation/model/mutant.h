@@ -32,8 +32,6 @@ enum class Mutant : uint8_t {
   kUnverifiedCommitted,
   kOldAppendCuts,
   kTwoChangesAtOnce,
-  // Joining.
-  kAnyoneJoins,
   // Repair.
   kNeededDamageSkipped,
   kReplacementKeepsVote,

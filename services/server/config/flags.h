@@ -39,9 +39,6 @@ std::vector<Flag> ActionFlags(Config& config);
 // the ZooKeeper server that this one replaces, and sets Config::replaced.
 absl::Status AddZooSettings(Settings* settings, Config* config);
 
-// Returns true if only this machine can reach a port on `host`.
-bool IsLoopback(const std::string& host);
-
 // The functions below are called in this order, once all flags are set.
 //
 // Fills in the defaults that depend on the machine or on other flags.
@@ -57,7 +54,7 @@ absl::Status CheckZooKeeperFlags(ParsedFlags* parsed);
 // Checks the flags for clients. If everyone is an administrator, it also sets the number of
 // connections that are reserved for administrators to zero.
 absl::Status CheckClientFlags(ParsedFlags* parsed);
-// Fills in the advertised addresses and the initial members, and whether these need a bootstrap.
+// Fills in the advertised addresses and the initial members.
 absl::Status CompleteMemberFlags(ParsedFlags* parsed);
 // Warns of settings that are valid, but have no effect or are unlikely to be meant.
 void WarnOfLikelyMistakes(ParsedFlags* parsed);
