@@ -160,6 +160,7 @@ class Flags(unittest.TestCase):
     def test_variables_exist(self):
         known = {"PANDO_" + flag.upper().replace("-", "_") for flag in documented_flags()}
         known.add("PANDO_ENDPOINTS")  # of the backup job
+        known.add("PANDO_CONFIG")  # The manual describes it above its table of flags.
         for file in ("helm/pando/templates/_env.tpl", "deploy/docker-compose.yaml", "Dockerfile"):
             text = (ROOT / file).read_text()
             used = set(re.findall(r"\bPANDO_[A-Z_]+[A-Z]\b", text)) - {"PANDO_IMAGE"}
