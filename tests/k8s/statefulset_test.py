@@ -166,7 +166,7 @@ class ChartLifecycle(unittest.TestCase):
         self.assertEqual(set(self.restarts().values()), {0})
         status, output = self.cluster.run_hooks("test")
         self.assertEqual(status, 0, output)
-        self.pando("--timeout", "60s", "create", "/load")
+        self.pando("--timeout", "60s", "create", "/load", "--acl=world:anyone:cdrwa")
         self.say("install")
 
     def scale_up(self):
@@ -261,6 +261,8 @@ class LifecycleFromOneServer(ChartLifecycle):
 class LifecycleFromTheLastChart(ChartLifecycle):
     """The chart of the last release has installed the servers."""
 
+    # Its pods run today's programs, with which that chart's jobs would not be administrators.
+    VALUES = {"admin.identities[0]": "world:anyone"}
     STEPS = ("upgrade_the_chart",)
 
     def found(self):
