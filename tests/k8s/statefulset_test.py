@@ -262,7 +262,7 @@ class LifecycleFromTheLastChart(ChartLifecycle):
     """The chart of the last release has installed the servers."""
 
     # Its pods run today's programs, with which that chart's jobs would not be administrators.
-    VALUES = {"admin.identities[0]": "world:anyone"}
+    VALUES = {"extraEnv[0].name": "PANDO_ADMIN_IDENTITY", "extraEnv[0].value": "world:anyone"}
     STEPS = ("upgrade_the_chart",)
 
     def found(self):
