@@ -567,11 +567,14 @@ export class Core implements Lease {
   }
 }
 
-/** Each attempt has all the time left, so a server's TIMEOUT is the call's. */
+/**
+ * Each attempt has all the time left, so a server's TIMEOUT is the call's. SESSION_MOVED has ended
+ * only the link, and the session attaches again.
+ */
 function mayTryAgain(thrown: unknown): thrown is PandoError {
   return (
     thrown instanceof PandoError &&
     !(thrown instanceof TimedOutError) &&
-    (thrown.retriable || thrown instanceof UnavailableError)
+    (thrown.retriable || thrown instanceof UnavailableError || thrown.reason === "SESSION_MOVED")
   );
 }

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { InterceptingCall, type Interceptor } from "@grpc/grpc-js";
+import { InterceptingCall, type Interceptor, type Metadata } from "@grpc/grpc-js";
 import {
   CompareFailedError,
   NodeExistsError,
@@ -40,6 +40,39 @@ test("response_lost", async () => {
   const lost = await failure(ResponseLostError, takeWithResend("x".repeat(300 << 10)));
   assert.match(lost.message, /was applied/);
   assert.deepEqual([lost.maybeApplied, lost.retriable], [true, false]);
+});
+
+test("an observer outlasts the end of its link by SESSION_MOVED", async () => {
+  // Repeating the first message of the Pipeline has the effect of an attempt that arrives late.
+  let attachAgain: (() => void) | undefined;
+  let pipelines = 0;
+  const interceptor: Interceptor = (options, next) => {
+    if (!options.method_definition.path.endsWith("/Pipeline") || pipelines++ > 0) {
+      return new InterceptingCall(next(options));
+    }
+    let signed: Metadata;
+    return new InterceptingCall(next(options), {
+      start(metadata, listener, start) {
+        signed = metadata.clone();
+        start(metadata, listener);
+      },
+      sendMessage(message, send) {
+        attachAgain ??= () => {
+          const late = next(options);
+          late.start(signed, {});
+          late.sendMessage(message);
+        };
+        send(message);
+      },
+    });
+  };
+  const session = await world.connect(undefined, { ...PATIENT, interceptors: [interceptor] });
+  const leaders = session.observe(world.root);
+  assert.equal(await leaders.take(PATIENCE_MS), null);
+  attachAgain?.();
+  await eventually("a new link", () => pipelines > 1);
+  await (await world.connect()).campaign(world.root, "ann");
+  assert.equal((await leaders.take(PATIENCE_MS))?.data.toString(), "ann");
 });
 
 test("list_of_one_revision", async () => {

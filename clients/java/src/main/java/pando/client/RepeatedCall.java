@@ -134,10 +134,13 @@ final class RepeatedCall<A> {
 
   /**
    * The attempts of a program's rpc have all the time left, so a server's TIMEOUT is the call's.
+   * SESSION_MOVED has ended only the link, and the session attaches again.
    */
   private boolean mayTryAgain(PandoException error) {
     return !(kind == Kind.OF_PROGRAM && error instanceof PandoException.TimedOut)
-        && (error.retriable() || error instanceof PandoException.Unavailable);
+        && (error.retriable()
+            || error instanceof PandoException.Unavailable
+            || error.reason().equals("SESSION_MOVED"));
   }
 
   private void expire() {
