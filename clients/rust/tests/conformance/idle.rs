@@ -40,9 +40,8 @@ fn waits(process: u32) -> u64 {
         .sum()
 }
 
-/// Counts how often the process begins to run. All that it does within the next 100 ms is the same
-/// wake-up, because a busy machine spreads a KeepAlive and its answer over that time. Tokio's timer
-/// wheel wakes up before each KeepAlive and every 4 s, so the count needs many of both periods.
+/// Counts the 20 ms intervals in which any thread of the process ran. Tokio's timer wheel wakes
+/// up shortly before each KeepAlive and every 4 s, so the count needs many of both periods.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn idle_session() {
     const SECONDS: u32 = 60;
@@ -60,14 +59,10 @@ async fn idle_session() {
     sleep(Duration::from_secs(1));
     let (mut wake_ups, mut before) = (0, waits(holder.id()));
     let end = Instant::now() + Duration::from_secs(SECONDS.into());
-    let mut awake_until = Instant::now();
     while Instant::now() < end {
         sleep(Duration::from_secs(1) / MOMENTS);
         let now = waits(holder.id());
-        if now != before && Instant::now() >= awake_until {
-            wake_ups += 1;
-            awake_until = Instant::now() + Duration::from_millis(100);
-        }
+        wake_ups += u32::from(now != before);
         before = now;
     }
     drop(holder.stdin.take());
