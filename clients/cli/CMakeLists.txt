@@ -51,7 +51,8 @@ set_source_files_properties(commands/version.cc PROPERTIES SKIP_PRECOMPILE_HEADE
 
 file(GLOB page CONFIGURE_DEPENDS console/page/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
-add_custom_command(OUTPUT ${embedded}
+# Without DEPENDS_EXPLICIT_ONLY, the largest unit would wait for all libraries, and then run alone.
+add_custom_command(OUTPUT ${embedded} DEPENDS_EXPLICIT_ONLY
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/console/page -DOUTPUT=${embedded}
     -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
   DEPENDS ${page} console/embed.cmake COMMENT "Embedding the console's page" VERBATIM)
