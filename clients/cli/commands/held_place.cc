@@ -1,6 +1,7 @@
 #include "cli/commands/held_place.h"
 
 #include <sys/wait.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <future>
@@ -24,6 +25,11 @@ using std::chrono::milliseconds;
 
 // How often signals and the lock are checked.
 constexpr milliseconds kHoldCheckInterval{20};
+// The command waits this long for the processes that its program has left. That is enough for a
+// daemon to leave the session, and for a filter to write its last output.
+constexpr milliseconds kLeftProcessesWait{500};
+// The command has returned by then, and each check reads all of /proc.
+constexpr milliseconds kLeftProcessesCheckInterval{50};
 
 // Waits for the head of the queue, until a signal comes.
 absl::StatusOr<std::shared_ptr<client::Held>> TakePlace(client::Session* session,
@@ -88,10 +94,11 @@ std::string WhyStop(const client::Session& session, const client::Held& held) {
 
 // Returns the loss of the place, or the failure of the question about it. The news of a deletion
 // may still be under way when the program ends, so this asks the leader.
-absl::Status ConfirmPlace(client::Session* session, const client::Held& held) {
+absl::Status ConfirmPlace(client::Session* session, const client::Held& held,
+                          milliseconds timeout) {
   PANDO_RETURN_IF_ERROR(held.loss());
   const absl::StatusOr<v1::GetResponse> node =
-      session->Get(held.ownership_path(), {.timeout = session->timeout(), .linearizable = true});
+      session->Get(held.ownership_path(), {.timeout = timeout, .linearizable = true});
   // Only a node that exists has an ACL that can refuse the read.
   if (client::ReasonOf(node.status()) == client::Reason::kPermissionDenied) return absl::OkStatus();
   return node.status();
@@ -100,7 +107,7 @@ absl::Status ConfirmPlace(client::Session* session, const client::Held& held) {
 // Releases the place of a program that has ended with the wait status `end`.
 absl::Status EndHolding(const Connection& connection, client::Session* session,
                         const client::Held& held, int end) {
-  const absl::Status confirmed = ConfirmPlace(session, held);
+  const absl::Status confirmed = ConfirmPlace(session, held, session->timeout());
   // This also releases the lock.
   const absl::Status released = connection.CloseSession(session);
   const std::string ended = absl::StrCat("the program has ended with ", EndText(end));
@@ -109,6 +116,18 @@ absl::Status EndHolding(const Connection& connection, client::Session* session,
   if (confirmed.ok()) return StatusFromWaitStatus(end);
   return base::Annotate(connection.Failure(confirmed),
                         ended + ", but the lock or leadership may have been lost before that");
+}
+
+// Lets the command return the program's status, as flock(1) does, while the keeper holds on.
+// Returns false if the place may be lost.
+bool ReturnEarly(client::Session* session, const client::Held& held, int end, Keeper* keeper) {
+  // The question must not delay the stop of the processes if no server answers.
+  if (!ConfirmPlace(session, held, session->timeout() / 20).ok()) return false;
+  Note(
+      "the program has left processes running, which keep its lock or leadership until they end; "
+      "start a daemon with setsid");
+  keeper->DismissFront(WEXITSTATUS(end));
+  return true;
 }
 
 absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* keeper) {
@@ -130,17 +149,27 @@ absl::Status HoldInKeeper(const Globals& globals, HoldOptions options, Keeper* k
         ", and the program was not started; see --wait and --show (TIMEOUT)"));
   }
   if (!held.ok()) return connection.Failure(held.status());
+  const pid_t session_of_job = ::getsid(0);
   absl::StatusOr<ProcessTree> processes = StartProgram(options.program, **held);
   if (!processes.ok()) return processes.status();
 
   std::optional<int> end;
   Connection::Clock::time_point last_running = Connection::Clock::now();
-  for (bool told = false;; keeper->Wait(kHoldCheckInterval)) {
+  Connection::Clock::time_point last_without_end = last_running;
+  bool has_returned = false;
+  for (bool told = false;;
+       keeper->Wait(has_returned ? kLeftProcessesCheckInterval : kHoldCheckInterval)) {
     end = processes->Reap();
     if (end && processes->HasEnded()) break;
-    // If the program exits by itself, the processes that it leaves, such as a daemon, keep running.
+    if (!end) last_without_end = Connection::Clock::now();
+    // If the program exits by itself, the processes that it leaves keep running. They also keep the
+    // lock, unless they are daemons, which have a session of their own.
     const bool seems_normal_end = end && WIFEXITED(*end) && !keeper->IsToldToStop();
-    if (seems_normal_end && keeper->HasFrontConfirmed()) break;
+    if (seems_normal_end && keeper->HasFrontConfirmed()) {
+      if (!processes->HasProcessIn(session_of_job)) break;
+      if (!has_returned && Connection::Clock::now() > last_without_end + kLeftProcessesWait)
+        has_returned = ReturnEarly(&session, **held, *end, keeper);
+    }
     // A suspended program keeps a lock, as under flock(1). But a frozen leader must make way.
     if (options.mode || !processes->IsProgramSuspended()) last_running = Connection::Clock::now();
     const bool is_frozen = Connection::Clock::now() > last_running + session.timeout() * 2 / 3;

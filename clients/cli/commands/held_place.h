@@ -27,6 +27,7 @@ struct HoldOptions {
 // environment, releases the lock, and returns the program's exit status (exit_code.h). INT and TERM
 // end the wait, or are passed to the program as TERM. If the program was told to end, or was
 // killed, the processes that it leaves get TERM, and the lock is held until they have ended.
+// After a normal end, they keep the lock too, unless they are daemons, but this function returns.
 // Any other end of this process counts as TERM, because a Keeper does the work, and outlives it.
 // FAILED_PRECONDITION: the lock was lost, and the program and its descendants were stopped. A
 // program that has ended by itself gives its status only if it still had the lock afterwards.

@@ -1,5 +1,6 @@
 #include "cli/process/keeper.h"
 
+#include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -52,19 +53,28 @@ void SurviveHangUpAndQuit() {
 
 void SendOneByte(int socket) { ::send(socket, "?", 1, MSG_NOSIGNAL); }
 
+// The status has no message, because the keeper has printed its own error.
+absl::Status SilentStatus(int exit_code) {
+  return exit_code == 0 ? absl::OkStatus() : StatusWithExitCode(exit_code, "");
+}
+
 absl::Status RunFront(ProcessTree* processes, Signals* signals, int keeper) {
   std::optional<int> end;
+  bool has_confirmed = false;
   for (int input = keeper; !(end = processes->Reap());) {
     const bool is_readable = signals->Wait(kFrontWaitMax, input);
     if (signals->Stopped()) ::shutdown(keeper, SHUT_WR);
     if (!is_readable) continue;
-    // The keeper asks only once. After the shutdown, the confirmation cannot be sent.
-    input = Signals::kNoInput;
-    SendOneByte(keeper);
+    unsigned char byte = 0;
+    if (::recv(keeper, &byte, 1, 0) <= 0) {
+      input = Signals::kNoInput;
+    } else if (std::exchange(has_confirmed, true)) {
+      return SilentStatus(byte);
+    } else {
+      SendOneByte(keeper);  // After the shutdown, the confirmation cannot be sent.
+    }
   }
-  // The keeper has printed its own error.
-  if (WIFEXITED(*end))
-    return WEXITSTATUS(*end) == 0 ? absl::OkStatus() : StatusWithExitCode(WEXITSTATUS(*end), "");
+  if (WIFEXITED(*end)) return SilentStatus(WEXITSTATUS(*end));
   // Nobody knows how soon the keeper's session expires, so there is no time for TERM.
   for (; !processes->HasEnded(); std::this_thread::sleep_for(kFrontKillPause)) processes->Kill();
   return absl::FailedPreconditionError(
@@ -97,12 +107,21 @@ bool Keeper::IsToldToStop() {
   const ssize_t count = ::recv(front_, &byte, 1, MSG_DONTWAIT);
   if (count > 0) is_confirmed_ = true;
   if (count == 0 || (count < 0 && errno != EAGAIN)) has_stream_ended_ = true;
-  return has_stream_ended_ || signals_.Stopped();
+  return (has_stream_ended_ && !is_front_dismissed_) || signals_.Stopped();
 }
 
 bool Keeper::HasFrontConfirmed() {
   if (!std::exchange(has_asked_, true)) SendOneByte(front_);
   return !IsToldToStop() && is_confirmed_;
+}
+
+void Keeper::DismissFront(int exit_code) {
+  is_front_dismissed_ = true;
+  const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
+  for (const int stream : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) ::dup2(nothing, stream);
+  ::close(nothing);
+  const auto byte = static_cast<unsigned char>(exit_code);
+  ::send(front_, &byte, 1, MSG_NOSIGNAL);
 }
 
 void Keeper::Wait(std::chrono::milliseconds timeout) {

@@ -38,6 +38,9 @@ class Keeper {
   // this method. A signal for the whole job may end the program before the front has reacted to it,
   // so IsToldToStop alone cannot show that the program has ended by itself. Does not wait.
   bool HasFrontConfirmed();
+  // Makes the front exit with `exit_code`, and gives up the standard streams. The front's end is no
+  // order to stop from then on. REQUIRES: HasFrontConfirmed.
+  void DismissFront(int exit_code);
   // Returns when a signal or news of the front arrives, or after `timeout`.
   void Wait(std::chrono::milliseconds timeout);
 
@@ -46,11 +49,13 @@ class Keeper {
 
   Signals& signals_;
   // A socket. The keeper asks with one byte, and the front confirms with one byte. The end of the
-  // front's stream tells the keeper to stop.
+  // front's stream tells the keeper to stop. A second byte from the keeper is the front's exit
+  // code.
   const int front_;
   bool has_asked_ = false;
   bool is_confirmed_ = false;
   bool has_stream_ended_ = false;
+  bool is_front_dismissed_ = false;
 };
 
 }  // namespace pando::cli

@@ -4,6 +4,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <cstddef>
 #include <filesystem>
@@ -109,6 +110,14 @@ bool ProcessTree::IsProgramSuspended() const {
 // Reading /proc is not atomic, but it cannot find the tree empty by mistake: every descendant has
 // an ancestor that is a child of this process, and that child stays in /proc until the next Reap.
 bool ProcessTree::HasEnded() { return Reap() && List({}).empty(); }
+
+bool ProcessTree::HasProcessIn(pid_t session) const {
+  // A process that is gone may have started another since the list was read.
+  return std::ranges::any_of(List({}), [session](pid_t pid) {
+    const pid_t found = ::getsid(pid);
+    return found == session || found < 0;
+  });
+}
 
 void ProcessTree::Terminate() {
   for (const pid_t pid : List(terminated_)) {

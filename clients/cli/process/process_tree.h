@@ -33,6 +33,8 @@ class ProcessTree {
   // Reaps, and returns true if no process is left.
   bool HasEnded();
 
+  // Returns true if a process of the tree is in this session of setsid(2).
+  bool HasProcessIn(pid_t session) const;
   // Returns true while a signal keeps the program stopped.
   bool IsProgramSuspended() const;
 

@@ -302,6 +302,23 @@ class ProgramTest(harness.TestCase):
         harness.wait_until(lambda: not exists(orphan), "the orphan is reaped")
         self.assertEqual(holder.end(), 3)
         harness.wait_until(lambda: is_sleeping(daemon), "the daemon goes on")
+        os.kill(daemon, signal.SIGKILL)
+        harness.wait_until(lambda: self.place() is None, "the lock is free")
+
+    def test_a_process_that_the_program_leaves_keeps_the_lock(self):
+        holder = self.holder("sleep 600 >/dev/null 2>&1 & echo $!; exit 3")
+        worker = self.next_pid(holder.lines)
+        self.assertEqual(holder.end(), 3)
+        self.assertIsNotNone(self.place())
+        os.kill(worker, signal.SIGKILL)
+        harness.wait_until(lambda: self.place() is None, "the lock is free")
+
+    def test_a_daemon_with_its_own_session_does_not_keep_the_lock(self):
+        holder = self.holder("setsid sleep 600 >/dev/null 2>&1 & echo $!")
+        daemon = self.next_pid(holder.lines)
+        self.assertEqual(holder.end(), 0)
+        self.assertIsNone(self.place())
+        self.assertTrue(exists(daemon))
 
     def test_loss_spares_the_children_that_pando_has_inherited(self):
         shell = self.popen(
