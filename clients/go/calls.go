@@ -81,6 +81,9 @@ func (s *Session) Transact(ctx context.Context, request *pandov1.TransactRequest
 	*pandov1.TransactResponse, error) {
 	request, _ = bare(request)
 	result, err := s.write(ctx, transactField, s.withDefaultACL(request))
+	if result.GetTransact().GetDataOmitted() {
+		return nil, responseLost()
+	}
 	return result.GetTransact(), err
 }
 

@@ -121,6 +121,13 @@ func noServer(format string, arguments ...any) *Error {
 
 func closed() *Error { return failure(Closed, codes.Canceled, "the session was closed") }
 
+func responseLost() *Error {
+	err := failure(ResponseLost, codes.DataLoss,
+		"the transaction was applied, but the server has not kept the data that it read")
+	err.Metadata = map[string]string{"maybe_applied": "true"}
+	return err
+}
+
 // operationFailure converts the error of one operation of a Pipeline, or of one watch.
 func operationFailure(e *pandov1.OperationError) *Error {
 	reason := strings.TrimPrefix(e.GetReason().String(), "REASON_")

@@ -270,6 +270,9 @@ func watchWithoutRoute(t *testing.T, faults []string) {
 	same(t, time.Since(began) < 20*time.Second, true) // That is before the limit on silence.
 	failsWith(t, context.Cause(lock.Context()), pando.NoNode)
 	same(t, cache.Stale() && watch.Stale() && kept.Held(), true)
+	eventually(t, "the member is back", func() bool {
+		return second(other.Get(ctx, &pandov1.GetRequest{Path: member.Path()})) == nil
+	})
 	same(t, len(written), 0)
 	w.ask("reroute %s", proxy)
 	w.ask("cut %s", proxy)

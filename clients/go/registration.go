@@ -255,7 +255,7 @@ func (r *Registration) keep() error {
 		return r.keepUnwatched(session, err)
 	}
 	if refused(err) && r.created != 0 {
-		if err := r.attempt(session, nil); err != nil && !errors.Is(err, NodeExists) {
+		if err := r.attempt(session, nil, false); err != nil && !errors.Is(err, NodeExists) {
 			return err
 		}
 	}
@@ -263,19 +263,20 @@ func (r *Registration) keep() error {
 		return err
 	}
 	defer watch.Close()
-	for {
-		err := r.attempt(session, watch)
+	for isGone := false; ; {
+		err := r.attempt(session, watch, isGone)
 		if err != nil && !errors.Is(err, NodeExists) {
 			return err
 		}
 		if err == nil || !r.waits {
 			r.answer(err)
 		}
-		if err := r.awaitDeletion(session, watch, err != nil); errors.Is(err, PermissionDenied) {
+		err = r.awaitDeletion(session, watch, err != nil)
+		if errors.Is(err, PermissionDenied) {
 			return nil // The next attempt tells whether another client has the path.
-		} else if errors.Is(err, NoNode) {
+		}
+		if isGone = errors.Is(err, NoNode); isGone {
 			r.report(nil, nil)
-			return nil // The stale watch would hold up the next attempt, whereas a new one does not.
 		} else if err != nil {
 			return err
 		}
@@ -286,7 +287,7 @@ func (r *Registration) keep() error {
 // the path has another session's node that it may not read. No event tells when that one is gone.
 func (r *Registration) keepUnwatched(session *core, denial error) error {
 	before := r.created
-	switch err := r.attempt(session, nil); {
+	switch err := r.attempt(session, nil, false); {
 	case errors.Is(err, NodeExists):
 		if !r.waits {
 			r.answer(err)
@@ -301,12 +302,13 @@ func (r *Registration) keepUnwatched(session *core, denial error) error {
 	return nil
 }
 
-// attempt restores the node, and reports the outcome.
-func (r *Registration) attempt(session *core, watch *Watch) error {
+// attempt restores the node, and reports the outcome. With `isGone` it does not read the node
+// first, because the answer to a read would wait for the stale watch.
+func (r *Registration) attempt(session *core, watch *Watch, isGone bool) error {
 	r.turn <- struct{}{}
 	defer func() { <-r.turn }()
 	r.watch = watch
-	if err := r.restore(session); err != nil {
+	if err := r.restore(session, isGone); err != nil {
 		r.report(nil, err)
 		return err
 	}
@@ -338,8 +340,12 @@ func (r *Registration) awaitDeletion(session *core, watch *Watch, taken bool) er
 }
 
 // restore makes sure that the node exists in this session, with the data.
-func (r *Registration) restore(session *core) error {
-	own, err := r.own(session)
+func (r *Registration) restore(session *core, isGone bool) error {
+	var own *pandov1.Stat
+	var err error
+	if !isGone {
+		own, err = r.own(session)
+	}
 	hidden := errors.Is(err, PermissionDenied)
 	if err != nil && !hidden { // A session may create what it may not read.
 		return err

@@ -132,6 +132,9 @@ class Connection {
       }
       const grpc::Status status = (Stub(server.channel).*method)(context, request, response);
       if (status.ok()) OnResponseHeader(response->header());
+      if constexpr (std::is_same_v<Response, v1::TransactResponse>) {
+        if (status.ok() && response->data_omitted()) return ResponseLostStatus();
+      }
       return status;
     };
     const bool writes_tree = std::is_same_v<Stub, v1::TreeService::Stub> && kind != CallKind::kRead;

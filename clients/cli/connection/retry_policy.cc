@@ -31,8 +31,8 @@ std::optional<absl::Status> RetryPolicy::OnFailure(const FailedAttempt& attempt)
   const ServerError& error = last_error_ = attempt.error;
   if (error.reason == "RESPONSE_LOST") {
     return absl::AbortedError(
-        "the transaction was applied, so do not run it again; the connection broke, and the data "
-        "that it read was too large for the servers to keep (RESPONSE_LOST)");
+        "the transaction was applied, so do not run it again; the connection broke, and the "
+        "servers have not kept the data that it read (RESPONSE_LOST)");
   }
   if (is_outcome_unknown_) {
     if (MayRetry(attempt)) return std::nullopt;

@@ -85,6 +85,19 @@ ServerError ErrorOf(const grpc::Status& status) {
   return error;
 }
 
+grpc::Status ResponseLostStatus() {
+  internal::v1::ErrorInfo info;
+  info.set_reason("RESPONSE_LOST");
+  (*info.mutable_metadata())["maybe_applied"] = "true";
+  internal::v1::Status details;
+  auto* detail = details.add_details();
+  detail->set_type_url(std::string(kErrorInfoType));
+  detail->set_value(info.SerializeAsString());
+  return {grpc::StatusCode::DATA_LOSS,
+          "the transaction was applied, but the server has not kept the data that it read",
+          details.SerializeAsString()};
+}
+
 ServerError ErrorOf(const v1::OperationError& operation_error) {
   ServerError error;
   error.code = static_cast<grpc::StatusCode>(operation_error.code());

@@ -28,6 +28,9 @@ ServerError ErrorOf(const v1::OperationError& error);
 // Of an error of the C++ client.
 ServerError ErrorOf(const absl::Status& status);
 
+// Returns the error that a transaction's response with data_omitted stands for.
+grpc::Status ResponseLostStatus();
+
 // True if a namespace has refused the request, or the request was about one.
 bool IsAboutNamespace(const ServerError& error);
 

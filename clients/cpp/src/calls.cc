@@ -62,6 +62,7 @@ void Ask(Core* core, const Method<Request, Response>& method, Request request,
                         const v1::ResponseHeader& header) mutable {
     if (!result.ok()) return done(result.status());
     if ((*result)->has_error()) return done(OperationFailure((*result)->error()));
+    if ((*result)->transact().data_omitted()) return done(ResponseLost());
     Response answer = std::move(*((*result)->*response)());
     *answer.mutable_header() = header;
     done(std::move(answer));

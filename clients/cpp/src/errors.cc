@@ -128,6 +128,12 @@ absl::Status CompareFailed() {
                    "a compare of the transaction is false");
 }
 
+absl::Status ResponseLost() {
+  return MakeError(Reason::kResponseLost, absl::StatusCode::kDataLoss,
+                   "the transaction was applied, but the server has not kept the data that it read",
+                   {{"maybe_applied", "true"}});
+}
+
 absl::Status Lost(const std::string& message) {
   return MakeError(Reason::kSessionExpired, absl::StatusCode::kFailedPrecondition, message);
 }

@@ -26,6 +26,7 @@ absl::Status Silent(std::chrono::milliseconds timeout);
 // The error of a stream that has reached its SilenceLimit.
 absl::Status FellSilent(std::chrono::milliseconds limit);
 absl::Status CompareFailed();
+absl::Status ResponseLost();
 absl::Status Lost(const std::string& message);
 absl::Status Closed();
 absl::Status Cancelled();

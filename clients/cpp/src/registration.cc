@@ -128,7 +128,7 @@ class Registration::State final : public Survivor {
       CheckOwnNode(self->session().get(), self->path_, /*create_revision=*/0, [self](bool exists) {
         if (exists) return;
         self->SetRegistered(false);
-        self->Check();
+        self->RestoreMissingNode();
       });
     };
     const auto again = [self = Share(this)](const absl::Status& why) {
@@ -185,6 +185,12 @@ class Registration::State final : public Survivor {
         session().get(), path_,
         [self = Share(this)](const absl::StatusOr<v1::GetResponse>& node) { self->OnRead(node); },
         {.linearizable = true});
+  }
+
+  // Starts a round without its read, whose answer would wait for the stalled watch.
+  void RestoreMissingNode() {
+    if (is_idle() || is_shut_out() || std::exchange(in_round_, true)) return Check();
+    Create();
   }
 
   void OnRead(const absl::StatusOr<v1::GetResponse>& node) {

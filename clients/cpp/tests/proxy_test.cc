@@ -165,6 +165,7 @@ TEST_F(BehindAProxy, WatchWithoutRoute) {
       return !deleted->is_held() && !replaced->is_held() && !registration->is_registered() &&
              cache->is_stale() && watch->is_stale();
     }));
+    EXPECT_TRUE(Eventually([&] { return Must(other->Exists(registration->path())); }));
     EXPECT_TRUE(hidden->is_held());
     Must(other->Delete(hidden->ownership_path()));
     EXPECT_TRUE(Eventually([&] { return ReasonOf(hidden->loss()) == Reason::kNoNode; }));

@@ -130,6 +130,11 @@ export function lost(text: string): PandoError {
   return make(text, "SESSION_EXPIRED", status.FAILED_PRECONDITION);
 }
 
+export function responseLost(): PandoError {
+  const text = "the transaction was applied, but the server has not kept the data that it read";
+  return make(text, "RESPONSE_LOST", status.DATA_LOSS, { maybe_applied: "true" });
+}
+
 export function wrongCluster(text: string): PandoError {
   return make(text, "WRONG_CLUSTER", status.FAILED_PRECONDITION);
 }

@@ -1,6 +1,6 @@
 import { BinaryWriter } from "@bufbuild/protobuf/wire";
 import type { Backlog } from "./backlog.js";
-import { operationFailure, type PandoError, unavailable } from "./errors.js";
+import { operationFailure, type PandoError, responseLost, unavailable } from "./errors.js";
 import { Consistency, RequestHeader, type ResponseHeader } from "./gen/pando/v1/common.js";
 import {
   type Compare,
@@ -203,6 +203,10 @@ export class Pipeline {
     const operation = this.#backlog.answered(requestId);
     if (result === undefined || header === undefined) {
       throw new Error(`answer ${requestId} is empty`);
+    }
+    if (result.$case === "transact" && result.value.dataOmitted) {
+      operation.fail(responseLost());
+      return undefined;
     }
     if (result.$case !== "error") {
       operation.finish(result, { ...header, revision });

@@ -12,7 +12,6 @@ import {
   PermissionDeniedError,
   SessionLostError,
   timedOut,
-  unavailable,
   WrongClusterError,
 } from "./errors.js";
 import { type AclEntry, NodeKind, type Stat } from "./gen/pando/v1/common.js";
@@ -282,7 +281,7 @@ export class Registration {
     );
   }
 
-  /** As #nextState, but throws if a check finds the node gone while the watch is stale. */
+  /** As #nextState, but restores the node if a check finds it gone while the watch is stale. */
   async #nextStateOrAbsence(core: Core, watch: Watch): Promise<Stat | undefined> {
     if (!this.#isPresent || this.#node === undefined) {
       return this.#nextState(watch);
@@ -290,14 +289,16 @@ export class Registration {
     const { createRevision } = this.#node;
     const own = { path: this.path, createRevision, isWatchStale: () => watch.stale };
     const over = new AbortController();
+    const next = this.#nextState(watch);
     try {
-      return await Promise.race([this.#nextState(watch), awaitAbsence(core, own, over.signal)]);
+      return await Promise.race([next, awaitAbsence(core, own, over.signal)]);
     } catch (thrown) {
       if (!(thrown instanceof NoNodeError)) {
         throw thrown;
       }
-      this.#isPresent = false;
-      throw unavailable(`${this.path} was deleted, and its watch has no server`);
+      // The create is applied at once, but its answer waits until the watch has caught up.
+      await Promise.all([next, this.#mend(core, undefined)]);
+      return await statOf(core, this.path, this.#life.signal);
     } finally {
       over.abort();
     }

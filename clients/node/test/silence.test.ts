@@ -69,6 +69,7 @@ for (const faults of [["unroute", "cut"], ["silence"]] as const) {
     await eventually("the losses", () => !lock.held && !leadership.held && !member.registered);
     assert.ok(performance.now() - began < 20_000, "before the limit on silence");
     assert.ok(lock.lost.reason instanceof NoNodeError);
+    await eventually("the member is back", () => other.exists(member.path));
     assert.deepEqual([cache.stale, watch.stale, kept.held, versions], [true, true, true, []]);
     await ensemble.fault("reroute", proxy);
     await ensemble.fault("cut", proxy);

@@ -234,6 +234,9 @@ impl Backlog {
             header.revision = result.revision;
             let answer = match result.result {
                 Some(pipeline_result::Result::Error(error)) => Err(Error::from(error)),
+                Some(pipeline_result::Result::Transact(response)) if response.data_omitted => {
+                    Err(Error::response_lost())
+                }
                 Some(result) => Ok((result, header)),
                 None => Err(Error::no_server("the server sent an empty result")),
             };

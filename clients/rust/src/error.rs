@@ -106,6 +106,14 @@ impl Error {
         error
     }
 
+    pub(crate) fn response_lost() -> Self {
+        let message =
+            "the transaction was applied, but the server has not kept the data that it read";
+        let mut error = Self::new(Reason::ResponseLost, Code::DataLoss, message);
+        error.metadata.insert("maybe_applied".into(), "true".into());
+        error
+    }
+
     pub(crate) fn compare_failed() -> Self {
         let message = "a condition of the transaction does not hold";
         Self::new(Reason::CompareFailed, Code::FailedPrecondition, message)

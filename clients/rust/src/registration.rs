@@ -271,9 +271,9 @@ impl Keeper {
             loop {
                 let events = select! {
                     events = watch.next_revisions() => events,
-                    // The node is restored when the watch reports its deletion.
+                    // The create is applied at once, but its answer waits for the watch's events.
                     () = self.deleted_unseen() => {
-                        self.note_node(None);
+                        settle(None).await?;
                         continue;
                     }
                 };

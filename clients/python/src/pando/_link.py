@@ -29,6 +29,7 @@ from pando.errors import (
     SessionLostError,
     SessionMovedError,
     UnavailableError,
+    _response_lost,
     call_error,
     operation_error,
 )
@@ -285,6 +286,9 @@ class Link:
             self._lease.refused(error)
             operation.fail(error)
             return error if isinstance(error, SessionLostError) else None
+        if kind == "transact" and result.transact.data_omitted:
+            operation.fail(_response_lost())
+            return None
         response = getattr(result, str(kind))
         own_header = response.header
         own_header.CopyFrom(header)

@@ -220,6 +220,15 @@ def _timed_out(message: str) -> TimedOutError:
     return TimedOutError(message, "TIMEOUT", grpc.StatusCode.DEADLINE_EXCEEDED)
 
 
+def _response_lost() -> ResponseLostError:
+    return ResponseLostError(
+        "the transaction was applied, but the server has not kept the data that it read",
+        "RESPONSE_LOST",
+        grpc.StatusCode.DATA_LOSS,
+        {"maybe_applied": "true"},
+    )
+
+
 def _is_denial(error: PandoError) -> bool:
     """Returns whether other credentials, or other permissions, may end the error."""
     return isinstance(error, PermissionDeniedError | UnauthenticatedError)

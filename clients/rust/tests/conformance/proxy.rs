@@ -180,6 +180,8 @@ async fn watch_without_route() {
         let have_noticed =
             async || !registration.is_registered() && cache.is_stale() && watch.is_stale();
         eventually("they notice", have_noticed).await;
+        let node = other.node(registration.path());
+        eventually("the node is back", async || node.exists().await.unwrap().is_some()).await;
 
         proxy.steer("WatchMany", &server);
         world.ask(&format!("cut {front}"));

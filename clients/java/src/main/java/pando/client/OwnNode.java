@@ -71,6 +71,11 @@ final class OwnNode {
         });
   }
 
+  /** Creates the node without a read, whose answer would wait for a stalled watch. */
+  CompletableFuture<Void> restoreMissing(Core core) {
+    return create(core, Optional.empty());
+  }
+
   /**
    * Deletes the node, even if the session may not read it. It succeeds if there is nothing more to
    * do, which is also so if the node's session is lost and no new one is let in.

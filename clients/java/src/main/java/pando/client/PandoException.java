@@ -113,6 +113,15 @@ public class PandoException extends RuntimeException {
     return make("NO_SERVER", Status.Code.UNAVAILABLE, message);
   }
 
+  static PandoException responseLost() {
+    return make(
+        new Failure(
+            "RESPONSE_LOST",
+            Status.Code.DATA_LOSS,
+            "the transaction was applied, but the server has not kept the data that it read",
+            Map.of("maybe_applied", "true")));
+  }
+
   static PandoException lost(String message) {
     return make("SESSION_EXPIRED", Status.Code.FAILED_PRECONDITION, message);
   }

@@ -168,6 +168,10 @@ final class Pipeline {
     PandoException temporary = null;
     for (PipelineResult result : response.getResultsList()) {
       Operation<?> operation = backlog.answered(result.getRequestId());
+      if (result.getTransact().getDataOmitted()) {
+        operation.fail(PandoException.responseLost());
+        continue;
+      }
       if (!result.hasError()) {
         operation.finish(result, header(response, result));
         continue;

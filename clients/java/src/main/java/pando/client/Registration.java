@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import pando.v1.EventKind;
 import pando.v1.WalkEntry;
@@ -288,14 +289,14 @@ public final class Registration implements AutoCloseable {
     public void stalled() {
       long created = node.created();
       if (owner == core) {
-        // The node is restored when the watch reports its deletion.
         new NodeCheck(
                 core,
                 node.path,
                 created,
                 exists -> {
-                  if (!exists && keeper == this && node.created() == created) {
+                  if (!exists && keeper == this && owner == core && node.created() == created) {
                     owner = null;
+                    inTurn(() -> restoreBy(node::restoreMissing));
                   }
                 })
             .run();
@@ -326,10 +327,14 @@ public final class Registration implements AutoCloseable {
     }
 
     private CompletableFuture<Void> restore() {
+      return restoreBy(node::restore);
+    }
+
+    private CompletableFuture<Void> restoreBy(Function<Core, CompletableFuture<Void>> step) {
       if (keeper != this) {
         return CompletableFuture.completedFuture(null);
       }
-      return node.restore(core)
+      return step.apply(core)
           .whenComplete((done, thrown) -> {
             if (keeper == this) {
               restored(thrown == null ? null : PandoException.of(thrown));

@@ -216,6 +216,7 @@ class ProxyTest {
         assertInstanceOf(PandoException.NoNode.class, lock.lost().orTimeout(20, SECONDS).join());
       }
       eventually(() -> !registration.isRegistered() && cache.isStale() && watch.isStale());
+      eventually(() -> other.exists(registration.path()));
 
       faults("reroute", proxy);
       faults("cut", proxy);
