@@ -64,7 +64,7 @@ absl::StatusOr<int64_t> RevisionOlderThan(Connection* connection, int64_t time_m
 class ChildCounter {
  public:
   // All requests of the deletion have revisions above `earliest`. A parent whose last children went
-  // at the revision `whole_request` is not checked: nothing shows that it lost others just before.
+  // at the revision `whole_request` is checked only if its deleter had deleted others just before.
   ChildCounter(Connection* connection, const PastDeletion& deletion, int64_t earliest,
                int64_t whole_request, bool is_of_commands)
       : connection_(connection),
@@ -84,14 +84,17 @@ class ChildCounter {
     const auto take = [&](const v1::HistoryEntry& entry) {
       const v1::WatchEvent& event = entry.event();
       if (event.kind() != v1::EVENT_KIND_DELETED) return true;
-      if (event.revision() > deletion_.after) Compare(event.path(), NodeOf(event.stat()));
+      const bool is_whole = event.stat().children_revision() == whole_request_ &&
+                            !entry.follows_deletions_of_children();
+      if (event.revision() > deletion_.after && !is_whole)
+        Compare(event.path(), NodeOf(event.stat()));
       logged_.erase(event.path());
       ++logged_[std::string(model::ParentPath(event.path()))];
       return true;
     };
     PANDO_RETURN_IF_ERROR(ForEachChange(connection_, request, take).status());
     PANDO_RETURN_IF_ERROR(ForEachNode(&present, [&](const Node& node) {
-      Compare(AbsolutePath(top, node.path), node);
+      if (node.children_revision != whole_request_) Compare(AbsolutePath(top, node.path), node);
       return absl::OkStatus();
     }));
     return Confirm();
@@ -104,7 +107,7 @@ class ChildCounter {
   };
 
   void Compare(const std::string& path, const Node& parent) {
-    if (parent.children_revision <= earliest_ || parent.children_revision == whole_request_ ||
+    if (parent.children_revision <= earliest_ ||
         (deletion_.through != 0 && parent.create_revision > deletion_.through))
       return;
     const auto logged = logged_.find(path);

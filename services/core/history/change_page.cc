@@ -241,6 +241,7 @@ ChangePage::Entry ChangePage::EntryOf(const model::ChangeBatch& batch,
   entry.unreadable = !MayRead(change);
   if (entry.unreadable) return entry;
   entry.change.stat = change.stat;
+  entry.change.SetRare({.follows_deletions_of_children = change.follows_deletions_of_children()});
   if (!request_.without_data) entry.change.data = change.data;
   if (batch.time.ms != 0) entry.author = batch.author;
   entry.namespace_removed = IsOfRemovedNamespace(change);

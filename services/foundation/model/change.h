@@ -59,13 +59,17 @@ struct Change {
     std::shared_ptr<const Acl> previous_acl;  // only for kAclChanged
     int64_t ttl_ms = 0;
     Revision parent_children_revision = {};  // only if parent_children_age cannot express it
+    // Only a deletion from the change log has this. See store/logged_batch.h.
+    bool follows_deletions_of_children = false;
   };
   std::shared_ptr<const Rare> rare = nullptr;
 
   std::shared_ptr<const Acl> previous_acl() const { return rare ? rare->previous_acl : nullptr; }
   int64_t ttl_ms() const { return rare ? rare->ttl_ms : 0; }
+  bool follows_deletions_of_children() const { return rare && rare->follows_deletions_of_children; }
   void SetRare(Rare fields) {
-    const bool any = fields.previous_acl != nullptr || fields.ttl_ms != 0;
+    const bool any = fields.previous_acl != nullptr || fields.ttl_ms != 0 ||
+                     fields.follows_deletions_of_children;
     rare = any ? std::make_shared<const Rare>(std::move(fields)) : nullptr;
   }
 

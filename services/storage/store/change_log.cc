@@ -106,6 +106,7 @@ absl::StatusOr<std::unique_ptr<ChangeLog>> ChangeLog::Create(io::Disk* disk, std
   PANDO_RETURN_IF_ERROR(disk->MakeDir(dir));
   std::unique_ptr<ChangeLog> log(new ChangeLog(disk, std::move(dir), std::move(options)));
   PANDO_RETURN_IF_ERROR(log->Reset(1, after));
+  if (after) log->job_marker_ = JobMarker(log->options_.wall_clock());
   return log;
 }
 
@@ -115,6 +116,7 @@ absl::StatusOr<std::unique_ptr<ChangeLog>> ChangeLog::Open(io::Disk* disk, std::
   PANDO_RETURN_IF_ERROR(disk->MakeDir(dir));
   std::unique_ptr<ChangeLog> log(new ChangeLog(disk, std::move(dir), std::move(options)));
   PANDO_RETURN_IF_ERROR(log->Load(stored));
+  if (stored) log->job_marker_ = JobMarker(log->options_.wall_clock());
   return log;
 }
 
@@ -235,14 +237,14 @@ absl::Status ChangeLog::AppendBlocks(const std::vector<io::StoreWrite>& window, 
   const size_t bytes_aim = std::min<size_t>(kChangeBlockBytesAim, segment_bytes());
   ChangeBatches batches;
   size_t bytes = 0;
-  const JobMarker marker(window);
+  job_marker_.BeginWindow(window);
   for (const io::StoreWrite& write : window) {
     if (write.changes == nullptr) continue;
     CHECK(write.changes->revision == write.revision);
     CHECK(write.revision > newest->summary.last);
     const size_t batch_bytes = write.changes->bytes();
     bytes += batch_bytes;
-    batches.push_back(marker.Mark(write.changes));
+    batches.push_back(job_marker_.Mark(write.changes));
     // A deletion may take half of the log. On a full disk, it must not wait for room for its data.
     if (batch_bytes > model::kPreviousBytesMax)
       batches.back() = LimitDeletedBytes(batches.back(), is_disk_full_ ? 0 : bytes_max_ / 2);

@@ -38,6 +38,7 @@
 #include "model/kept_history.h"
 #include "store/change_segment.h"
 #include "store/change_shares.h"
+#include "store/logged_batch.h"
 
 namespace pando::store {
 
@@ -170,6 +171,7 @@ class ChangeLog final : public io::ChangeSource {
   // Store thread only.
   std::unique_ptr<io::File> file_;  // the newest segment, open for appending
   std::optional<model::Revision> lagging_tree_;
+  JobMarker job_marker_;
   bool must_repair_ = false;
   bool is_disk_full_ = false;     // at the last Append
   bool eviction_failed_ = false;  // the last time

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <utility>
 
+#include "absl/hash/hash.h"
 #include "model/limits.h"
 #include "model/path.h"
 #include "model/usage.h"
@@ -15,8 +17,15 @@ constexpr size_t kSequenceDigits = 10;
 
 bool IsDeletion(const model::Change& change) { return change.kind == model::ChangeKind::kDeleted; }
 
-bool HasJobMark(const model::Change& change) {
-  return change.stat.acl_version == kMarkedAclVersion && IsDeletion(change);
+bool HasMark(const model::Change& change) {
+  return change.stat.acl_version < 0 && IsDeletion(change);
+}
+
+// Turns an ACL version into the mark of a parent, and that back into the version.
+int64_t FlipParentMark(int64_t acl_version) { return -2 - acl_version; }
+
+size_t KeyOfJobs(std::string_view parent, const model::ChangeBatch& batch) {
+  return absl::HashOf(parent, batch.author.session.value());
 }
 
 bool DeletesSequentialNode(const model::Change& change) {
@@ -39,14 +48,21 @@ size_t DeletedBytesOf(const model::Change& change) {
 
 }  // namespace
 
-JobMarker::JobMarker(const std::vector<io::StoreWrite>& window) {
+void JobMarker::BeginWindow(const std::vector<io::StoreWrite>& window) {
+  bool has_sequential_deletion = false;
+  deleted_parents_.clear();
+  bool is_first = true;
   for (const io::StoreWrite& write : window) {
     if (write.changes == nullptr) continue;
+    if (std::exchange(is_first, false)) {
+      const int64_t oldest_ms = write.changes->time.ms - kPauseMsMax;
+      absl::erase_if(unmarked_jobs_, [&](const auto& job) { return job.second.ms < oldest_ms; });
+    }
     for (const model::Change& change : write.changes->changes) {
       if (!IsDeletion(change)) continue;
       // A parent is deleted after its children, so no parent matters before the first job.
-      if (!has_sequential_deletion_) {
-        has_sequential_deletion_ = DeletesSequentialNode(change);
+      if (!has_sequential_deletion) {
+        has_sequential_deletion = DeletesSequentialNode(change);
       } else if (change.stat.children_version != 0) {
         deleted_parents_[change.path] = write.changes.get();
       }
@@ -56,29 +72,55 @@ JobMarker::JobMarker(const std::vector<io::StoreWrite>& window) {
 
 bool JobMarker::IsUnfinishedJob(const model::ChangeBatch& batch,
                                 const model::Change& change) const {
-  if (!DeletesSequentialNode(change)) return false;
   if (IsPandoCommand(batch.author)) return true;
   const auto parent = deleted_parents_.find(model::ParentPath(change.path));
   return parent != deleted_parents_.end() && parent->second->revision >= batch.revision &&
          parent->second->author == batch.author;
 }
 
-BatchPointer JobMarker::Mark(const BatchPointer& batch) const {
-  if (!has_sequential_deletion_) return batch;
+bool JobMarker::FollowsUnmarkedJobs(const model::ChangeBatch& batch,
+                                    const model::Change& change) const {
+  // For any other deletion, an undo compares the parent's Stat with the history anyway.
+  if (change.stat.children_revision != batch.revision) return false;
+  base::WallTime last = unknown_until_;
+  const auto found = unmarked_jobs_.find(KeyOfJobs(change.path, batch));
+  if (found != unmarked_jobs_.end()) last.ms = std::max(last.ms, found->second.ms);
+  return last.ms != 0 && batch.time.ms - last.ms <= kPauseMsMax;
+}
+
+BatchPointer JobMarker::Mark(const BatchPointer& batch) {
   std::shared_ptr<model::ChangeBatch> marked;
   for (size_t i = 0; i < batch->changes.size(); ++i) {
-    if (!IsUnfinishedJob(*batch, batch->changes[i])) continue;
+    const model::Change& change = batch->changes[i];
+    if (!IsDeletion(change)) continue;
+    int64_t mark = 0;
+    if (FollowsUnmarkedJobs(*batch, change)) {
+      mark = FlipParentMark(change.stat.acl_version);
+    } else if (!DeletesSequentialNode(change)) {
+      continue;
+    } else if (IsUnfinishedJob(*batch, change)) {
+      mark = kMarkedAclVersion;
+    } else {
+      unmarked_jobs_[KeyOfJobs(model::ParentPath(change.path), *batch)] = batch->time;
+      continue;
+    }
     if (marked == nullptr) marked = std::make_shared<model::ChangeBatch>(*batch);
-    marked->changes[i].stat.acl_version = kMarkedAclVersion;
+    marked->changes[i].stat.acl_version = mark;
   }
   return marked == nullptr ? batch : marked;
 }
 
 BatchPointer WithoutMarks(const BatchPointer& batch) {
-  if (std::ranges::none_of(batch->changes, HasJobMark)) return batch;
+  if (std::ranges::none_of(batch->changes, HasMark)) return batch;
   auto plain = std::make_shared<model::ChangeBatch>(*batch);
   for (model::Change& change : plain->changes) {
-    if (HasJobMark(change)) change.stat.acl_version = 0;
+    if (!HasMark(change)) continue;
+    if (change.stat.acl_version == kMarkedAclVersion) {
+      change.stat.acl_version = 0;
+    } else {
+      change.stat.acl_version = FlipParentMark(change.stat.acl_version);
+      change.SetRare({.ttl_ms = change.ttl_ms(), .follows_deletions_of_children = true});
+    }
   }
   return plain;
 }

@@ -35,7 +35,9 @@ io::StoreWrite DeletionBy(const std::string& author, uint64_t revision,
 
 // Returns true if all changes of the window's first batch are logged in the highest tier.
 bool OutlastsFinishedJobs(const std::vector<io::StoreWrite>& window) {
-  const BatchPointer marked = JobMarker(window).Mark(window.front().changes);
+  JobMarker marker;
+  marker.BeginWindow(window);
+  const BatchPointer marked = marker.Mark(window.front().changes);
   EXPECT_EQ(WithoutMarks(marked)->changes.front().stat,
             window.front().changes->changes.front().stat);
   std::string bytes;
@@ -53,6 +55,38 @@ TEST(LoggedBatch, AJobIsKeptIfItsDeleterAlsoDeletesItsParent) {
 TEST(LoggedBatch, AJobIsKeptIfACommandDeletesIt) {
   EXPECT_TRUE(OutlastsFinishedJobs({DeletionBy("pando rm (bulk)", 1, {kQueuedJob})}));
   EXPECT_TRUE(OutlastsFinishedJobs({DeletionBy("pando rm (command)", 1, {kQueuedJob})}));
+}
+
+// Logs a deletion in a window of its own. Returns true if its last change says that it may follow
+// deletions of children.
+bool IsLoggedAsSequel(JobMarker* marker, uint64_t session, int64_t time_ms,
+                      const std::vector<std::string>& paths) {
+  auto batch = std::make_shared<model::ChangeBatch>(*DeletionBy("", 9, paths).changes);
+  batch->author.session = model::SessionId(session);
+  batch->time.ms = time_ms;
+  if (paths.size() > 1) {
+    batch->changes.back().stat.children_revision = batch->revision;
+    batch->changes.back().stat.acl_version = 3;
+  }
+  const std::vector<io::StoreWrite> window = {{.revision = batch->revision, .changes = batch}};
+  marker->BeginWindow(window);
+  const BatchPointer read = WithoutMarks(marker->Mark(batch));
+  EXPECT_EQ(read->changes.back().stat, batch->changes.back().stat);
+  return read->changes.back().follows_deletions_of_children();
+}
+
+TEST(LoggedBatch, AParentSaysThatItsDeleterHasJustDeletedJobs) {
+  JobMarker marker;
+  EXPECT_FALSE(IsLoggedAsSequel(&marker, 1, 100'000, {kQueuedJob}));
+  EXPECT_FALSE(IsLoggedAsSequel(&marker, 2, 101'000, {kQueuedJob, "/queue"}));
+  EXPECT_TRUE(IsLoggedAsSequel(&marker, 1, 102'000, {kQueuedJob, "/queue"}));
+  EXPECT_FALSE(IsLoggedAsSequel(&marker, 1, 106'000, {kQueuedJob, "/queue"}));
+}
+
+TEST(LoggedBatch, AfterARestartAnyDeleterMayJustHaveDeletedJobs) {
+  JobMarker marker(base::WallTime{100'000});
+  EXPECT_TRUE(IsLoggedAsSequel(&marker, 1, 102'000, {kQueuedJob, "/queue"}));
+  EXPECT_FALSE(IsLoggedAsSequel(&marker, 1, 106'000, {kQueuedJob, "/queue"}));
 }
 
 TEST(LoggedBatch, DeletedDataIsKeptUpToItsLimit) {

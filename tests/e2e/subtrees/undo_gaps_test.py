@@ -86,6 +86,15 @@ class SomeAreLost(GapsCase):
         self.flood()
         self.fails(REFUSED, "/jobs: the history lacks 5", "undo", self.top, "-y")
 
+    def test_some_jobs_before_a_recursive_request(self):
+        caller = api.Caller(self.pandod.ports[0])
+        for job in self.queue_jobs()[:3]:
+            caller.ask("TreeService/Delete", path=job)
+            self.history(job)
+        caller.ask("TreeService/Delete", path=self.top, recursive=True)
+        self.flood()
+        self.fails(REFUSED, "/jobs: the history lacks 3", "undo", self.top, "-y")
+
     def test_the_jobs_of_a_parent_that_stays(self):
         jobs, revision = self.queue_jobs(), self.revision()
         self.delete_one_by_one(f"{self.top}/config", *jobs)

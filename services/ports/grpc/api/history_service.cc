@@ -45,6 +45,7 @@ void HistoryEntryToProto(const history::ChangePage::Entry& in, v1::HistoryEntry*
   out->set_time_ms(in.time.ms);
   out->set_unreadable(in.unreadable);
   out->set_namespace_removed(in.namespace_removed);
+  out->set_follows_deletions_of_children(in.change.follows_deletions_of_children());
   if (in.previous) {
     ToProto(in.previous->node, out->mutable_previous());
     out->set_previous_data_omitted(in.previous->data_omitted);
