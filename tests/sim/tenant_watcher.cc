@@ -126,7 +126,8 @@ class TenantWatcher::Watch : public io::MultiplexedStream,
     std::vector<std::pair<model::Revision, std::string>> told;
     for (const model::StreamBatch::Selected& selected : batch.selected) {
       const model::Change& change = batch.batch->changes[selected.change];
-      if (!access().MaySee(who_, change, applied) && (selected.with_data || !SeesAllNames())) {
+      if (!access().MaySee(who_, change, applied) &&
+          (selected.with_data || selected.stat != model::VisibleStat::kNone || !SeesAllNames())) {
         Fail(absl::StrCat("leaks the change of ", change.path, " at ", change.revision.value()));
       }
       told.emplace_back(change.revision, change.path);
@@ -147,8 +148,9 @@ class TenantWatcher::Watch : public io::MultiplexedStream,
       const Register data = context_->truth->At(path, revision);
       if (!data || !Covers(path)) continue;
       if (access().MayEnter(who_, path, revision)) {
-        expected[path] = data;
+        expected[path] = target_.with_data ? data : Register();
       } else if (SeesAllNames()) {
+        if (target_.with_data) Fail(absl::StrCat("shows the hidden data of ", path, " as null"));
         expected[path] = {};
       }
     }
@@ -158,6 +160,8 @@ class TenantWatcher::Watch : public io::MultiplexedStream,
 
   void CheckDenial(model::Revision applied) {
     ++context_->denials;
+    // Such a watch ends at any namespace whose data is hidden from it.
+    if (SeesAllNames() && target_.with_data) return;
     for (const model::Revision version : access().Versions(opened_at_, applied)) {
       if (!access().MayEnter(who_, target_.path, version)) return;
       if (target_.kind != model::WatchTarget::Kind::kSubtree) continue;
@@ -205,7 +209,7 @@ void TenantWatcher::Open() {
   const model::WatchTarget target{
       .path = rng_.Chance(400) ? kSharedPath : TenantPaths()[rng_.Below(TenantPaths().size())],
       .kind = static_cast<model::WatchTarget::Kind>(rng_.Between(1, 3)),
-      .with_data = true};
+      .with_data = stream_.value() % 4 != 0};
   const bool send_initial = rng_.Chance(250);
   const model::Revision last = context_->truth->last();
   const model::Revision start =

@@ -18,12 +18,6 @@ struct WatchOptions {
   std::string exec;
 };
 
-// A watch of the parent reports a new child also if its ACL hides the data.
-bool IsDataHidden(const v1::WatchEvent& event) {
-  return event.kind() == v1::EVENT_KIND_CREATED && !event.has_data() &&
-         event.stat().data_length() > 0;
-}
-
 std::string EventLine(const v1::WatchEvent& event, Format format) {
   const std::string kind = EnumText(event.kind());
   const bool deleted = event.kind() == v1::EVENT_KIND_DELETED;
@@ -31,9 +25,7 @@ std::string EventLine(const v1::WatchEvent& event, Format format) {
     case Format::kRaw:
       return absl::StrCat(event.revision(), "\t", kind, "\t", event.path());
     case Format::kTable: {
-      const std::string data = deleted               ? ""
-                               : IsDataHidden(event) ? "(unreadable)"
-                                                     : Preview(DataOf(event));
+      const std::string data = deleted ? "" : Preview(DataOf(event));
       return absl::StrFormat("%-12d %-12s %s%s%s", event.revision(), kind, event.path(),
                              deleted ? "" : "  ", data);
     }
@@ -41,12 +33,8 @@ std::string EventLine(const v1::WatchEvent& event, Format format) {
       break;
   }
   Json json = {{"revision", event.revision()}, {"kind", kind}, {"path", event.path()}};
-  if (IsDataHidden(event)) {
-    json["unreadable"] = true;
-  } else if (!deleted) {
-    PutData(&json, DataOf(event));
-  }
-  json["stat"] = StatJson(event.stat());
+  if (!deleted) PutData(&json, DataOf(event));
+  if (event.has_stat()) json["stat"] = StatJson(event.stat());
   return Line(json);
 }
 
@@ -69,10 +57,6 @@ v1::WatchRequest RequestOf(const WatchOptions& options, int64_t from) {
 }
 
 absl::Status RunFor(const v1::WatchEvent& event, const std::string& command) {
-  if (IsDataHidden(event)) {
-    Note(absl::StrCat("--exec is not run for ", event.path(), ", because you may not read it"));
-    return absl::OkStatus();
-  }
   const absl::StatusOr<int> status =
       RunShell(command, event.data(),
                {absl::StrCat("PANDO_EVENT_REVISION=", event.revision()),

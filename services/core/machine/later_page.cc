@@ -140,7 +140,8 @@ class PageRewinder {
 
   void AddPast(PastChild child) {
     if (!child.exists || is_full_) return;
-    if (!child.is_readable) return Add({.name = std::move(child.row.name)});
+    if (!child.is_readable)
+      return Add({.name = std::move(child.row.name), .is_refused = list_.needs_every_child});
     Add(std::move(child.row));
     const bool lacks =
         (list_.with_stat && !child.knows_stat) || (list_.with_data && !child.knows_data);

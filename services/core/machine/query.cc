@@ -119,8 +119,11 @@ model::ListResult::Child RowOf(const State& state, const Permissions& permission
                                const model::List& list, const tree::Node& parent,
                                const tree::Node& node) {
   model::ListResult::Child row{.name = std::string(node.name())};
-  if (!MayRead(permissions, node)) return row;
-  if (!state.namespaces()->empty() && !MayEnterChild(permissions, list.path, node)) return row;
+  if (!MayRead(permissions, node) ||
+      (!state.namespaces()->empty() && !MayEnterChild(permissions, list.path, node))) {
+    row.is_refused = list.needs_every_child;
+    return row;
+  }
   const codec::NodeRecord record = node.record();
   if (list.with_stat) {
     row.stat = node.stat(record);
@@ -129,6 +132,17 @@ model::ListResult::Child RowOf(const State& state, const Permissions& permission
   }
   if (list.with_data) row.data = node.ShareData(record);
   return row;
+}
+
+// Returns `reply`, or the error of its first refused child.
+Reply UnlessRefused(const model::List& list, Reply reply) {
+  const auto* page = std::get_if<model::ListResult>(&reply.result);
+  if (page == nullptr || !list.needs_every_child) return reply;
+  const auto child = std::ranges::find_if(page->children, &model::ListResult::Child::is_refused);
+  if (child == page->children.end()) return reply;
+  return Reply::Failure({.reason = Reason::kPermissionDenied,
+                         .path = model::JoinPath(list.path, child->name),
+                         .detail = "the caller may not read this child's data: list without data"});
 }
 
 Reply Answer(const State& state, const Permissions& permissions, const model::List& list) {
@@ -153,7 +167,7 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Li
   result.next_after = VisitPage(directory->children(), list, [&](const tree::Node& node) {
     result.children.push_back(RowOf(state, permissions, list, *found.node, node));
   });
-  return {.result = std::move(result)};
+  return UnlessRefused(list, {.result = std::move(result)});
 }
 
 // See later_page.h. `changes` is as for Machine::LaterPage.
@@ -172,10 +186,11 @@ Reply AnswerLaterPage(const State& state, const Permissions& permissions, const 
     const auto row_of = [&](const tree::Node& child) {
       return RowOf(state, permissions, with_stat, *found.node, child);
     };
-    return RewindPage(state, permissions, list, *found.node, row_of, *batches);
+    return UnlessRefused(list, RewindPage(state, permissions, list, *found.node, row_of, *batches));
   }
   if (!has_same_names) return Reply::Failure(ListChanged(list));
   Reply reply = Answer(state, permissions, with_stat);
+  if (!reply.ok()) return reply;
   auto& page = std::get<model::ListResult>(reply.result);
   if (!IsUnchangedSince(page, list.first_page->revision)) return Reply::Failure(ListChanged(list));
   for (model::ListResult::Child& child : page.children) {

@@ -33,7 +33,7 @@ class PendingEvents {
   bool empty() const { return !has_events_; }
 
   // Returns the event for the change with this index, and begins it if it is not the last one. A
-  // new event shows as little as possible: no data, and only the owner of the node.
+  // new event shows as little as possible: no data and no Stat.
   model::StreamBatch::Selected& EventFor(uint32_t change) {
     if (std::exchange(has_events_, true)) {
       if (events_.batch.selected.back().change == change) return events_.batch.selected.back();
@@ -41,7 +41,7 @@ class PendingEvents {
     }
     events_.matches.push_back({.begin = static_cast<uint32_t>(events_.ids.size())});
     return events_.batch.selected.emplace_back(
-        model::StreamBatch::Selected{.change = change, .owner_only = true});
+        model::StreamBatch::Selected{.change = change, .stat = model::VisibleStat::kNone});
   }
   // Adds a watch to the last event's list.
   void Add(model::WatchId watch) { events_.ids.push_back(watch); }

@@ -48,6 +48,20 @@ bool AclAllows(const model::Acl& acl, const Stream& stream) {
          stream.purpose == model::StreamPurpose::kWaiter;
 }
 
+// Ends the watch before the current batch.
+void Deny(Watch& watch, uint32_t change_index, model::Error error) {
+  if (watch.denial == nullptr) watch.denial = std::make_unique<model::Error>(std::move(error));
+  watch.stream->has_denial = true;
+  watch.stream->pending.EventFor(change_index);  // This makes the caller Write the stream.
+}
+
+// Called for a new child that the client may not read. An event without its data would look like
+// that of a child with null data.
+[[gnu::noinline]] void DenyHiddenData(Watch& watch, uint32_t change_index,
+                                      const model::Change& change) {
+  Deny(watch, change_index, model::HiddenChildError(change.path));
+}
+
 }  // namespace
 
 Streams::Streams(Sink* sink, model::Revision applied, model::Revision oldest_change,
@@ -344,12 +358,10 @@ bool Streams::IsOwnNodeDeleted(const Stream& stream, const model::WatchTarget& t
     const std::shared_ptr<const model::Acl> before = change.previous_acl();
     if (before == nullptr || !AclAllows(*before, stream)) return;
   }
-  watch.denial = std::make_unique<model::Error>(model::Error{
-      .reason = Reason::kPermissionDenied,
-      .path = of_children ? target.path : change.path,
-      .detail = "the watch has ended, because an ACL hides this node from the caller"});
-  stream.has_denial = true;
-  stream.pending.EventFor(change_index);  // This makes the caller Write the stream.
+  Deny(watch, change_index,
+       {.reason = Reason::kPermissionDenied,
+        .path = of_children ? target.path : change.path,
+        .detail = "the watch has ended, because an ACL hides this node from the caller"});
 }
 
 // Selects the current change for the stream's part of the current batch, if the client may see it
@@ -364,16 +376,23 @@ void Streams::Select(Watch& watch, uint64_t number, uint32_t change_index,
     stream.may_read = stream.may_read_parent = std::nullopt;
   }
   // The parent's ACL decides who sees the names of children, the child's own ACL who sees its data.
+  const bool is_readable = MayRead(stream, change);
   const bool visible = target.watch.kind == model::WatchTarget::Kind::kChildren
                            ? MayReadName(stream, change)
-                           : MayRead(stream, change);
-  if (!visible && !IsOwnNodeDeleted(stream, target.watch, change)) {
-    return DenyIfHidden(watch, target.watch, change_index, change);
+                           : is_readable;
+  const bool is_own = !visible && IsOwnNodeDeleted(stream, target.watch, change);
+  if (!visible && !is_own) return DenyIfHidden(watch, target.watch, change_index, change);
+  if (!is_readable && target.watch.with_data && change.kind == model::ChangeKind::kCreated) {
+    return DenyHiddenData(watch, change_index, change);
   }
 
   model::StreamBatch::Selected& event = stream.pending.EventFor(change_index);
-  if (visible) event.owner_only = false;
-  if (target.watch.with_data && MayRead(stream, change)) event.with_data = true;
+  if (is_readable) {
+    event.stat = model::VisibleStat::kAll;
+    if (target.watch.with_data) event.with_data = true;
+  } else if (is_own) {
+    event.stat = model::VisibleStat::kOwner;
+  }
   if (std::exchange(watch.last_change, change_) != change_) stream.pending.Add(watch.id);
   if (!target.watch.once) return;
   target.ended = true;

@@ -34,6 +34,8 @@ struct List {
     friend bool operator==(const FirstPage&, const FirstPage&) = default;
   };
   std::optional<FirstPage> first_page = std::nullopt;
+  // A child that the caller may not read fails the list, instead of having only its name.
+  bool needs_every_child = false;
 };
 inline size_t PageSizeOf(const List& list) {
   return list.page_size == 0 ? kListPageDefault : std::min<size_t>(list.page_size, kListPageMax);

@@ -128,6 +128,7 @@ struct ListResult {
     // True for an ephemeral node of a ZooKeeper client whose name ends with a sequence number. It
     // is false without a `stat`.
     bool is_numbered_by_zookeeper_client = false;
+    bool is_refused = false;  // Only with List::needs_every_child, which then fails.
     friend bool operator==(const Child&, const Child&) = default;
   };
   std::vector<Child> children;  // sorted by the bytes of their names

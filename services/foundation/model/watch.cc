@@ -1,6 +1,16 @@
 #include "model/watch.h"
 
+#include <utility>
+
 namespace pando::model {
+
+Error HiddenChildError(std::string path) {
+  return {.reason = Reason::kPermissionDenied,
+          .path = std::move(path),
+          .detail =
+              "the caller may not read this child's data: watch the children without data, or "
+              "watch the subtree, which leaves such nodes out"};
+}
 
 size_t StreamBatch::bytes() const {
   size_t sum = sizeof(StreamBatch);

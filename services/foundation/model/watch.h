@@ -10,6 +10,7 @@
 #include "absl/container/inlined_vector.h"
 #include "model/change.h"
 #include "model/ids.h"
+#include "model/reply.h"
 
 namespace pando::model {
 
@@ -21,12 +22,18 @@ struct WatchTarget {
   bool once = false;  // the first matching event removes the target
 };
 
+// Returns the error that ends a watch of children with data at a child that may not be read.
+Error HiddenChildError(std::string path);
+
+// What a client may see of a changed node's Stat.
+enum class VisibleStat : uint8_t { kNone, kOwner, kAll };
+
 // One message for a stream: some changes of one revision, or a progress mark (batch is null).
 struct StreamBatch {
   struct Selected {
     uint32_t change = 0;  // index into batch->changes
     bool with_data = false;
-    bool owner_only = false;  // of the Stat, the client may see only ephemeral_owner
+    VisibleStat stat = VisibleStat::kAll;
   };
   // Most streams get one change per revision, which then needs no allocation.
   using Selection = absl::InlinedVector<Selected, 2>;

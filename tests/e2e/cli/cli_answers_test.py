@@ -60,15 +60,12 @@ class Statuses(harness.TestCase):
 
     def test_watch_does_not_pass_hidden_data_off_as_null(self) -> None:
         created = json.loads(self.pando("create", "/w", "-o", "json").stdout)
-        self.pando(*ANN, "create", "/w/hidden", "secret", "--acl=auth::cdrwa")
         self.pando("create", "/w/open", "value")
-        watch = [harness.PANDO, "watch", "/w", f"--from={created['stat']['create_revision'] + 1}"]
-        for words, first in (((), r"/w/hidden +\(unreadable\)"),
-                             (("-o", "json"), '"path": ?"/w/hidden", ?"unreadable": ?true'),
-                             (("--exec", 'echo "$PANDO_EVENT_PATH $(cat)"'), "^/w/open value")):
-            process = self.popen([*watch, *words], env=self.pandod.environment(),
-                                 stdout=subprocess.PIPE)
-            self.assertRegex(harness.Lines(process.stdout).next(), first)
+        self.pando(*ANN, "create", "/w/hidden", "secret", "--acl=auth::cdrwa")
+        done = self.pando("watch", "/w", f"--from={created['stat']['create_revision'] + 1}",
+                          "--exec", 'echo "$PANDO_EVENT_PATH $(cat)"', check=False)
+        self.assertEqual((done.returncode, done.stdout), (1, "/w/open value\n"))
+        self.assertRegex(done.stderr, "/w/hidden.*PERMISSION_DENIED")
 
     def test_a_closed_standard_input_is_an_error(self) -> None:
         self.pando("create", "/a", "kept")

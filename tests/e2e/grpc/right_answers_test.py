@@ -94,6 +94,33 @@ class OneServer(SharedServerTest):
             self.assertEqual((outcome.reason, outcome.metadata["path"]),
                              ("PERMISSION_DENIED", "/closed"))
 
+    def test_the_data_of_an_unreadable_child_is_an_error(self):
+        def children(with_data, **fields):
+            target = {"path": "/mixed", "kind": "WATCH_KIND_CHILDREN", "with_data": with_data}
+            return self.enterContext(
+                self.nobody.start("TreeService/Watch", targets=[target], **fields))
+
+        self.nobody.ask("TreeService/Create", path="/mixed/a", data=b"open", create_parents=True)
+        with_data, names = children(True), children(False)
+        for call in (with_data, names):
+            self.assertIsNotNone(call.read())
+        self.nobody.ask("TreeService/Create", path="/mixed/b", data=b"secret", acl=ONLY_ANN)
+        event = names.read_until("events")[0]
+        self.assertEqual((event["path"], event.get("stat")), ("/mixed/b", None))
+        initial = children(False, send_initial=True).read_until("initial_nodes")
+        self.assertEqual(["stat" in node for node in initial], [True, False])
+
+        first = self.nobody.ask("TreeService/List", path="/mixed", with_data=True, page_size=1)
+        for outcome in (
+                self.nobody.call("TreeService/List", path="/mixed", with_data=True),
+                self.nobody.call("TreeService/List", path="/mixed", with_data=True,
+                                 page_token=first["next_page_token"]),
+                with_data.finish(), children(True, send_initial=True).finish()):
+            self.assertEqual((outcome.reason, outcome.metadata.get("path")),
+                             ("PERMISSION_DENIED", "/mixed/b"))
+        listed = self.nobody.ask("TreeService/List", path="/mixed", with_stat=True)["entries"]
+        self.assertEqual(["stat" in entry for entry in listed], [True, False])
+
     def test_a_watch_ends_when_an_acl_hides_one_of_its_nodes(self):
         self.nobody.ask("TreeService/Create", path="/app/config/db", create_parents=True)
         in_root = self.nobody.but(root="/app")

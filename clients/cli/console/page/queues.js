@@ -121,7 +121,9 @@ async function listPlaces(path) {
   // The recipes put the name or the address of a client into the data of its node.
   const bytes = page.entries.reduce((sum, { stat }) => sum + (stat?.data_length ?? 0), 0);
   const lacksData = bytes > QUEUE_DATA_BYTES_MAX;
-  if (bytes > 0 && !lacksData) page = await list({ with_data: "" });
+  // A list with data fails if one of the nodes may not be read.
+  if (bytes > 0 && !lacksData && page.entries.every(({ stat }) => stat))
+    page = await list({ with_data: "" });
   const readable = page.entries.filter(({ stat }) => stat);
   const places = readable
     .filter(({ name }) => isInQueue(name) || KAZOO_LEASE.test(name))

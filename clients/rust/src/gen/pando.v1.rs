@@ -2278,7 +2278,7 @@ pub struct ListEntry {
     /// Present if requested and the caller may read the child.
     #[prost(message, optional, tag = "2")]
     pub stat: ::core::option::Option<Stat>,
-    /// Absent: null, not requested, or the caller may not read the child.
+    /// Absent: null, or not requested.
     #[prost(bytes = "vec", optional, tag = "3")]
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
@@ -2328,7 +2328,7 @@ pub struct WalkEntry {
     /// Absent: null, or not requested.
     #[prost(bytes = "vec", optional, tag = "2")]
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
-    /// Stat of the node.
+    /// Stat of the node. Absent in a watch's initial state if the caller may see only a child's name.
     #[prost(message, optional, tag = "3")]
     pub stat: ::core::option::Option<Stat>,
     /// Present if requested.
@@ -2594,7 +2594,8 @@ pub struct TransactResponse {
     /// One result for each operation that ran, in order.
     #[prost(message, repeated, tag = "3")]
     pub results: ::prost::alloc::vec::Vec<TransactResult>,
-    /// Never set: a retry whose data is gone fails with RESPONSE_LOST.
+    /// Only a server of 0.6.0 sets this, where later ones fail with RESPONSE_LOST. The client packages
+    /// turn it into that error.
     #[prost(bool, tag = "4")]
     pub data_omitted: bool,
 }
@@ -2649,13 +2650,13 @@ pub struct WatchEvent {
     /// Path of the changed node.
     #[prost(string, tag = "3")]
     pub path: ::prost::alloc::string::String,
-    /// Stat after the change; for a deleted node, its last Stat.
+    /// Stat after the change; for a deleted node, its last Stat. Absent if the caller may see only the
+    /// name of a child.
     #[prost(message, optional, tag = "4")]
     pub stat: ::core::option::Option<Stat>,
     /// Data after the change, if a matching target requested it. Absent if the data is null or was not
-    /// requested, if the node was deleted, or if the caller may not read a new child of the target.
-    /// If a transaction changes a node's ACL several times, only the last of these events has the
-    /// data.
+    /// requested, or if the node was deleted. If a transaction changes a node's ACL several times,
+    /// only the last of these events has the data.
     #[prost(bytes = "vec", optional, tag = "5")]
     pub data: ::core::option::Option<::prost::alloc::vec::Vec<u8>>,
 }
@@ -3333,7 +3334,7 @@ pub mod tree_service_client {
         /// as they were at the revision of the first page, on any server.
         /// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list), BEHIND,
         /// COMPACTED (the server cannot tell what the children were at that revision: list them again from
-        /// the first page).
+        /// the first page), PERMISSION_DENIED (also with_data, if the caller may not read a child).
         /// Ordering: see RequestHeader.consistency and min_revision.
         /// Retries: always safe.
         pub async fn list(
@@ -3479,7 +3480,8 @@ pub mod tree_service_client {
         ///
         /// The caller must be allowed to read the node of each target, if that node exists. Nodes below it
         /// that the caller may not read have no events. If a change hides the node of a target, or a node
-        /// whose changes the watch has been reporting, the watch ends before that change's revision.
+        /// whose changes the watch has been reporting, the watch ends before that change's revision. So
+        /// does a CHILDREN target with data at a new child that the caller may not read.
         ///
         /// Errors: INVALID_PATH; INVALID_ARGUMENT (no target, more than 10,000 targets, or start_revision
         /// together with send_initial); PERMISSION_DENIED (with the path of the hidden node); COMPACTED
@@ -3689,6 +3691,10 @@ pub struct HistoryEntry {
     /// The node was in a namespace that has been removed since. Only the superuser sees such changes.
     #[prost(bool, tag = "7")]
     pub namespace_removed: bool,
+    /// The author of this deletion may have deleted sequential children of the node in the seconds
+    /// before, with other requests. A full log drops those deletions sooner than this one.
+    #[prost(bool, tag = "8")]
+    pub follows_deletions_of_children: bool,
 }
 /// Request for one page of changes.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -128,6 +128,7 @@ class Sink : public io::ScanSink {
     }
     model::WalkResult rest;
     Add(node_, nullptr, &rest);
+    if (!refused_child_.empty()) return receiver_.abort(model::HiddenChildError(refused_child_));
     receiver_.finish(revision, std::move(rest));
   }
 
@@ -144,9 +145,10 @@ class Sink : public io::ScanSink {
     const InitialState::Cover cover =
         state_.Covers(path, readable, parents_.contains(std::string(model::ParentPath(path))),
                       stat.ephemeral_owner);
-    if (!cover.covered) return;
+    if (cover.is_refused && refused_child_.empty()) refused_child_ = path;
+    if (!cover.covered || !refused_child_.empty()) return;
     Row row{.path = std::move(path)};
-    if (readable_.MayEnter(row.path)) row.stat = stat;
+    if (cover.with_stat && readable_.MayEnter(row.path)) row.stat = stat;
     if (cover.with_data && record.data) row.data = std::string(*record.data);
     part->nodes.push_back(std::move(row));
   }
@@ -155,7 +157,9 @@ class Sink : public io::ScanSink {
   acl::ReadFilter readable_;
   absl::btree_set<std::string> parents_;  // the readable ones among the parents of covered children
   const InitialState::Receiver receiver_;
-  std::optional<model::RecordWrite> node_;  // used by the scan thread only
+  // Only the scan thread uses these two.
+  std::optional<model::RecordWrite> node_;
+  std::string refused_child_;
 };
 
 }  // namespace
@@ -185,8 +189,10 @@ std::optional<model::WalkResult> InitialState::FromMemory(const machine::Machine
                                  machine.MayRead(identities_, model::ParentPath(row.path)),
                                  row.stat.ephemeral_owner);
       if (!cover.covered) continue;
+      if (cover.is_refused) return std::nullopt;  // The scan reports the error.
       if (!cover.with_data) row.data.reset();
-      if (!acl::MayEnter(*machine.namespaces(), row.path, identities_)) row.stat = {};
+      if (!cover.with_stat || !acl::MayEnter(*machine.namespaces(), row.path, identities_))
+        row.stat = {};
       const size_t weight = Weight(row);
       std::string path = row.path;
       if (rows.try_emplace(std::move(path), std::move(row)).second) bytes += weight;
@@ -248,8 +254,13 @@ InitialState::Cover InitialState::Covers(std::string_view path, bool readable, b
     cover.covered = cover.covered || with_data.has_value();
     cover.with_data = cover.with_data || (with_data.value_or(false) && readable);
   };
-  if (parent_readable && path != "/") add(Find(model::ParentPath(path), Kind::kChildren));
+  if (parent_readable && path != "/") {
+    const std::optional<bool> with_data = Find(model::ParentPath(path), Kind::kChildren);
+    add(with_data);
+    cover.is_refused = with_data.value_or(false) && !readable;
+  }
   const bool is_own = owner && owner == session_;
+  cover.with_stat = readable || is_own;
   if (readable || is_own) add(Find(path, Kind::kNode));
   if (is_own) add(Find(path, Kind::kSubtree));
   if (!readable) return cover;

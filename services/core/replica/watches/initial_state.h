@@ -54,10 +54,12 @@ class InitialState {
   // Returns true if a target covers the children of `path`.
   bool IsParent(std::string_view path) const;
 
-  // Whether a node is shown, and if so whether with its data.
+  // Whether a node is shown, and if so with what.
   struct Cover {
     bool covered = false;
+    bool with_stat = false;
     bool with_data = false;
+    bool is_refused = false;  // A target wants the data of a child that the client may not read.
   };
   // `readable`: the client may read the node; `parent_readable`: it may read the parent. `owner` is
   // the session of an ephemeral node, which may watch the node even if it may not read it.

@@ -105,6 +105,9 @@ inline Projection Project(const Client& client,
           ++target;
           continue;
         }
+        projection.is_denied = target->with_data && !CanRead(*change.acl, client) &&
+                               change.kind == model::ChangeKind::kCreated;
+        if (projection.is_denied) return projection;
         matched = true;
         if (target->with_data && CanRead(*change.acl, client)) with_data = true;
         target = target->once ? targets.erase(target) : target + 1;

@@ -30,7 +30,7 @@ class EventCache {
 
  private:
   // The fields of Selected, and the length of the root: all roots of an event begin its path.
-  using Key = std::tuple<model::Revision, uint32_t, bool, bool, uint16_t>;
+  using Key = std::tuple<model::Revision, uint32_t, bool, model::VisibleStat, uint16_t>;
 
   absl::flat_hash_map<Key, grpc::Slice> events_;
   std::deque<Key> oldest_first_;

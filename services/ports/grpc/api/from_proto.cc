@@ -355,7 +355,7 @@ Error FromProto(const v1::ListRequest& in, model::List* out) {
   out->page_size = static_cast<uint32_t>(in.page_size());
   out->prefix = in.prefix();
   out->with_stat = in.with_stat();
-  out->with_data = in.with_data();
+  out->with_data = out->needs_every_child = in.with_data();
   return {};
 }
 

@@ -37,7 +37,8 @@ void ToProto(const model::Acl& in, google::protobuf::RepeatedPtrField<v1::AclEnt
 void ToProto(const model::WalkResult::Node& in, v1::WalkEntry* out) {
   out->set_path(in.path);
   if (in.data) out->set_data(*in.data);
-  ToProto(in.stat, out->mutable_stat());
+  // A Stat of zeros is hidden. Only that of an untouched root is real.
+  if (in.stat != model::Stat() || in.path == "/") ToProto(in.stat, out->mutable_stat());
   ToProto(in.acl, out->mutable_acl());
   static_assert(static_cast<int>(model::NodeKind::kPersistent) + 1 == v1::NODE_KIND_PERSISTENT);
   static_assert(static_cast<int>(model::NodeKind::kTtl) + 1 == v1::NodeKind_MAX);

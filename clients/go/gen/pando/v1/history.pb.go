@@ -109,8 +109,11 @@ type HistoryEntry struct {
 	Unreadable bool `protobuf:"varint,6,opt,name=unreadable,proto3" json:"unreadable,omitempty"`
 	// The node was in a namespace that has been removed since. Only the superuser sees such changes.
 	NamespaceRemoved bool `protobuf:"varint,7,opt,name=namespace_removed,json=namespaceRemoved,proto3" json:"namespace_removed,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The author of this deletion may have deleted sequential children of the node in the seconds
+	// before, with other requests. A full log drops those deletions sooner than this one.
+	FollowsDeletionsOfChildren bool `protobuf:"varint,8,opt,name=follows_deletions_of_children,json=followsDeletionsOfChildren,proto3" json:"follows_deletions_of_children,omitempty"`
+	unknownFields              protoimpl.UnknownFields
+	sizeCache                  protoimpl.SizeCache
 }
 
 func (x *HistoryEntry) Reset() {
@@ -188,6 +191,13 @@ func (x *HistoryEntry) GetUnreadable() bool {
 func (x *HistoryEntry) GetNamespaceRemoved() bool {
 	if x != nil {
 		return x.NamespaceRemoved
+	}
+	return false
+}
+
+func (x *HistoryEntry) GetFollowsDeletionsOfChildren() bool {
+	if x != nil {
+		return x.FollowsDeletionsOfChildren
 	}
 	return false
 }
@@ -581,7 +591,7 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"identities\x12\x1d\n" +
 	"\n" +
 	"session_id\x18\x02 \x01(\x03R\tsessionId\x12\x12\n" +
-	"\x04name\x18\x03 \x01(\tR\x04name\"\xaf\x02\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xf2\x02\n" +
 	"\fHistoryEntry\x12*\n" +
 	"\x05event\x18\x01 \x01(\v2\x14.pando.v1.WatchEventR\x05event\x12\x17\n" +
 	"\atime_ms\x18\x02 \x01(\x03R\x06timeMs\x12(\n" +
@@ -591,7 +601,8 @@ const file_pando_v1_history_proto_rawDesc = "" +
 	"\n" +
 	"unreadable\x18\x06 \x01(\bR\n" +
 	"unreadable\x12+\n" +
-	"\x11namespace_removed\x18\a \x01(\bR\x10namespaceRemoved\"\xa2\x03\n" +
+	"\x11namespace_removed\x18\a \x01(\bR\x10namespaceRemoved\x12A\n" +
+	"\x1dfollows_deletions_of_children\x18\b \x01(\bR\x1afollowsDeletionsOfChildren\"\xa2\x03\n" +
 	"\x12ListChangesRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x1c\n" +

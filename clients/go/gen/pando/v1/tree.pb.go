@@ -985,7 +985,7 @@ type ListEntry struct {
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	// Present if requested and the caller may read the child.
 	Stat *Stat `protobuf:"bytes,2,opt,name=stat,proto3" json:"stat,omitempty"`
-	// Absent: null, not requested, or the caller may not read the child.
+	// Absent: null, or not requested.
 	Data          []byte `protobuf:"bytes,3,opt,name=data,proto3,oneof" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1204,7 +1204,7 @@ type WalkEntry struct {
 	Path string `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
 	// Absent: null, or not requested.
 	Data []byte `protobuf:"bytes,2,opt,name=data,proto3,oneof" json:"data,omitempty"`
-	// Stat of the node.
+	// Stat of the node. Absent in a watch's initial state if the caller may see only a child's name.
 	Stat *Stat `protobuf:"bytes,3,opt,name=stat,proto3" json:"stat,omitempty"`
 	// Present if requested.
 	Acl []*AclEntry `protobuf:"bytes,4,rep,name=acl,proto3" json:"acl,omitempty"`
@@ -2377,7 +2377,8 @@ type TransactResponse struct {
 	ComparedTrue bool `protobuf:"varint,2,opt,name=compared_true,json=comparedTrue,proto3" json:"compared_true,omitempty"`
 	// One result for each operation that ran, in order.
 	Results []*TransactResult `protobuf:"bytes,3,rep,name=results,proto3" json:"results,omitempty"`
-	// Never set: a retry whose data is gone fails with RESPONSE_LOST.
+	// Only a server of 0.6.0 sets this, where later ones fail with RESPONSE_LOST. The client packages
+	// turn it into that error.
 	DataOmitted   bool `protobuf:"varint,4,opt,name=data_omitted,json=dataOmitted,proto3" json:"data_omitted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2608,12 +2609,12 @@ type WatchEvent struct {
 	Kind EventKind `protobuf:"varint,2,opt,name=kind,proto3,enum=pando.v1.EventKind" json:"kind,omitempty"`
 	// Path of the changed node.
 	Path string `protobuf:"bytes,3,opt,name=path,proto3" json:"path,omitempty"`
-	// Stat after the change; for a deleted node, its last Stat.
+	// Stat after the change; for a deleted node, its last Stat. Absent if the caller may see only the
+	// name of a child.
 	Stat *Stat `protobuf:"bytes,4,opt,name=stat,proto3" json:"stat,omitempty"`
 	// Data after the change, if a matching target requested it. Absent if the data is null or was not
-	// requested, if the node was deleted, or if the caller may not read a new child of the target.
-	// If a transaction changes a node's ACL several times, only the last of these events has the
-	// data.
+	// requested, or if the node was deleted. If a transaction changes a node's ACL several times,
+	// only the last of these events has the data.
 	Data          []byte `protobuf:"bytes,5,opt,name=data,proto3,oneof" json:"data,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -90,7 +90,7 @@ type TreeServiceClient interface {
 	// as they were at the revision of the first page, on any server.
 	// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list), BEHIND,
 	// COMPACTED (the server cannot tell what the children were at that revision: list them again from
-	// the first page).
+	// the first page), PERMISSION_DENIED (also with_data, if the caller may not read a child).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	List(ctx context.Context, in *ListRequest, opts ...grpc.CallOption) (*ListResponse, error)
@@ -132,7 +132,8 @@ type TreeServiceClient interface {
 	//
 	// The caller must be allowed to read the node of each target, if that node exists. Nodes below it
 	// that the caller may not read have no events. If a change hides the node of a target, or a node
-	// whose changes the watch has been reporting, the watch ends before that change's revision.
+	// whose changes the watch has been reporting, the watch ends before that change's revision. So
+	// does a CHILDREN target with data at a new child that the caller may not read.
 	//
 	// Errors: INVALID_PATH; INVALID_ARGUMENT (no target, more than 10,000 targets, or start_revision
 	// together with send_initial); PERMISSION_DENIED (with the path of the hidden node); COMPACTED
@@ -401,7 +402,7 @@ type TreeServiceServer interface {
 	// as they were at the revision of the first page, on any server.
 	// Errors: INVALID_PATH, NO_NODE, INVALID_ARGUMENT (a page token of a different list), BEHIND,
 	// COMPACTED (the server cannot tell what the children were at that revision: list them again from
-	// the first page).
+	// the first page), PERMISSION_DENIED (also with_data, if the caller may not read a child).
 	// Ordering: see RequestHeader.consistency and min_revision.
 	// Retries: always safe.
 	List(context.Context, *ListRequest) (*ListResponse, error)
@@ -443,7 +444,8 @@ type TreeServiceServer interface {
 	//
 	// The caller must be allowed to read the node of each target, if that node exists. Nodes below it
 	// that the caller may not read have no events. If a change hides the node of a target, or a node
-	// whose changes the watch has been reporting, the watch ends before that change's revision.
+	// whose changes the watch has been reporting, the watch ends before that change's revision. So
+	// does a CHILDREN target with data at a new child that the caller may not read.
 	//
 	// Errors: INVALID_PATH; INVALID_ARGUMENT (no target, more than 10,000 targets, or start_revision
 	// together with send_initial); PERMISSION_DENIED (with the path of the hidden node); COMPACTED
