@@ -100,7 +100,6 @@ VOLUME /var/lib/pando
 ENV PANDO_ID=1 \
     PANDO_DATA_DIR=/var/lib/pando/data \
     PANDO_LISTEN_CLIENT=0.0.0.0:7400 \
-    PANDO_LISTEN_PEER=0.0.0.0:7401 \
     PANDO_LISTEN_HTTP=0.0.0.0:7402
 EXPOSE 7400 7401 7402 7403 7409
 HEALTHCHECK --interval=10s --timeout=5s --start-period=30s CMD ["pando", "health"]

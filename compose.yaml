@@ -32,6 +32,15 @@ services:
     environment: {<<: *members, PANDO_ID: 3}
     ports: ["127.0.0.1:7420:7400", "127.0.0.1:7423:7403"]
     volumes: ["data-3:/var/lib/pando"]
+  # The servers wait for this command on new volumes. Later, it changes nothing.
+  bootstrap:
+    <<: *image
+    depends_on: [pando-1]
+    entrypoint: [sh, -c]
+    command:
+      - until pando bootstrap $$(find /var/lib/pando/data/admin.auth -printf --auth-file=%p 2>/dev/null); do sleep 1; done
+    environment: {PANDO_ENDPOINTS: "pando-1:7400"}
+    volumes: ["data-1:/var/lib/pando:ro"]
   console:
     <<: *image
     depends_on: [pando-1]

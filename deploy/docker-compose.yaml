@@ -25,7 +25,7 @@ x-environment: &environment
   PANDO_LISTEN_CLIENT: 0.0.0.0:7400
   PANDO_LISTEN_PEER: 0.0.0.0:7401
   PANDO_LISTEN_HTTP: 0.0.0.0:7402
-  # With this variable, servers on empty volumes found no ensemble by themselves.
+  # With an id, a server on an empty volume follows no other ensemble.
   PANDO_CLUSTER_ID: ${PANDO_CLUSTER_ID:-unknown}
   PANDO_INITIAL_CLUSTER: 1=pando-1:7401,2=pando-2:7401,3=pando-3:7401
 

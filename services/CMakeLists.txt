@@ -92,7 +92,8 @@ if(PANDO_GRPC)
   pando_module(server/monitoring DEPS base model acl io posix tls net zookeeper admin peer process config
                data_dir)
   pando_module(server/from_zookeeper DEPS base model machine store posix tls net migration takeover
-               zookeeper admin peer process config data_dir monitoring TEST_DEPS codec)
+               zookeeper admin peer process config data_dir monitoring LIBS absl::synchronization
+               TEST_DEPS codec)
   pando_module(server DEPS base model codec acl io replica store posix tls net sasl zookeeper admin
                transport api peer process config audit data_dir monitoring from_zookeeper
                LIBS absl::synchronization)

@@ -55,6 +55,7 @@ replica::Options Server::ReplicaOptions() const {
   options.storage = opened_.data_dir->identity().storage;
   options.start = opened_.start;
   options.version = kVersion;
+  options.has_peer_port = PeerListenAddress(config_, /*has_peers=*/true).has_value();
   options.administrators = administrators_;
   model::Member member;
   member.id = config_.id;
@@ -67,7 +68,7 @@ replica::Options Server::ReplicaOptions() const {
   if (!config_.advertises_zookeeper.has_value() && member.zookeeper_address.empty()) {
     options.zookeeper_address_if_others_publish = DefaultZooKeeperAddress(config_.ports);
   }
-  member.version_min = config_.holds_upgrades ? model::kVersionMinOfHolder : kMachineVersionMin;
+  member.version_min = model::kVersionMinOfHolder;
   member.version_max = kMachineVersionMax;
   for (const InitialMember& initial : config_.initial_cluster) {
     model::Member other;
@@ -170,13 +171,6 @@ replica::Observer Server::Observe() {
     if (const absl::Status marked = opened_.data_dir->Condemn(why); !marked.ok()) {
       base::Log(base::Severity::kError,
                 "cannot mark the data directory as diverged; do not start it again",
-                {{"error", static_cast<std::string>(marked.message())}});
-    }
-  };
-  observer.on_claimed = [this](model::ClusterId cluster) {
-    if (const absl::Status marked = opened_.data_dir->RecordClaim(cluster); !marked.ok()) {
-      base::Log(base::Severity::kError,
-                "cannot record that another ensemble claims this server; do not start it as it is",
                 {{"error", static_cast<std::string>(marked.message())}});
     }
   };

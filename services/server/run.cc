@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "absl/synchronization/mutex.h"
+#include "absl/synchronization/notification.h"
 #include "api/library_log.h"
 #include "base/log.h"
 #include "base/text.h"
@@ -16,6 +17,7 @@
 #include "data_dir/restart.h"
 #include "data_dir/restore.h"
 #include "from_zookeeper/takeover.h"
+#include "posix/thread.h"
 #include "process/bundled_plugins.h"
 #include "process/service_manager.h"
 #include "process/signals.h"
@@ -39,16 +41,22 @@ int FailToStart(const absl::Status& error) {
   return absl::IsResourceExhausted(error) ? kDiskFull : kCannotStart;
 }
 
-int Serve(const Config& config, Restart* restart,
-          std::unique_ptr<machine::Machine> restored = nullptr,
-          std::shared_ptr<tls::Watcher> peer_tls = nullptr) {
+// `takeover` is null unless the server has --from-zookeeper.
+int Serve(const Config& config, Restart* restart, Takeover* takeover = nullptr) {
   absl::StatusOr<std::unique_ptr<Server>> server =
-      Server::Start(config, restart, std::move(restored), std::move(peer_tls));
+      takeover != nullptr
+          ? Server::Start(config, restart, takeover->TakeRestored(), takeover->peer_tls())
+          : Server::Start(config, restart, nullptr, nullptr);
   if (absl::IsCancelled(server.status())) {
     base::Log(base::Severity::kInfo, "stopped before the data directory could be opened");
     return 0;
   }
   if (!server.ok()) return FailToStart(server.status());
+  absl::Notification stopping;
+  const std::unique_ptr<posix::Thread> election_port =
+      takeover != nullptr
+          ? takeover->election_port().FollowMembers([&] { return (*server)->Status(); }, &stopping)
+          : nullptr;
   NotifyReady();
   WaitForStopSignal([&server, restart] {
     restart->RunIfRequested();
@@ -56,6 +64,7 @@ int Serve(const Config& config, Restart* restart,
     (*server)->Reload();
   });
   restart->Forbid();
+  stopping.Notify();
   (*server)->Stop();
   return 0;
 }
@@ -63,7 +72,7 @@ int Serve(const Config& config, Restart* restart,
 int TakeOverAndServe(const Config& config, Restart* restart) {
   Takeover takeover(config);
   const absl::StatusOr<Config> agreed = takeover.Run();
-  if (agreed.ok()) return Serve(*agreed, restart, takeover.TakeRestored(), takeover.peer_tls());
+  if (agreed.ok()) return Serve(*agreed, restart, &takeover);
   if (!absl::IsCancelled(agreed.status())) return FailToStart(agreed.status());
   base::Log(base::Severity::kInfo, "stopped before the takeover");
   return 0;

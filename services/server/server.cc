@@ -69,6 +69,8 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(const Config& config, Rest
   return server;
 }
 
+model::ServerStatus Server::Status() const { return metrics_.status().Read(posix::Now()).server; }
+
 bool Server::Stop() {
   base::Log(base::Severity::kInfo, "stopping");
   stopping_.Notify();

@@ -60,6 +60,9 @@ class Server {
   // calls were cut off.
   bool Stop();
 
+  // Returns the status of the last turn of the core. Thread-safe.
+  model::ServerStatus Status() const;
+
   // Reopens the audit log and reloads the certificates, the withdrawals and the SASL users. Not
   // during or after Stop().
   void Reload();

@@ -3,11 +3,13 @@
 #include <string>
 #include <utility>
 
+#include "absl/strings/str_cat.h"
 #include "base/log.h"
 #include "codec/membership.h"
 #include "codec/record.h"
 #include "data_dir/scrubbed_files.h"
 #include "from_zookeeper/member_lines.h"
+#include "model/lineage.h"
 #include "posix/clock.h"
 #include "process/service_manager.h"
 #include "process/signals.h"
@@ -37,6 +39,25 @@ bool HasPeers(const Opened& opened) {
   return !store::FindSetAside(opened.disk.get()).value_or(store::SetAside()).data.empty();
 }
 
+// Up to release 0.6.0, a server that had founded an ensemble alone stopped if another ensemble
+// called it as a member, and recorded that call. It must not serve that tree after an upgrade.
+absl::Status CheckIsNotClaimed(const Config& config, const Opened& opened) {
+  const absl::StatusOr<model::ClusterId> claim = opened.data_dir->ReadClaim();
+  if (!claim.ok()) return base::Annotate(claim.status(), config.data_dir);
+  const model::ClusterId own = opened.data_dir->identity().cluster;
+  const bool may_serve_alone = own ? !HasPeers(opened) : !config.replica.needs_bootstrap;
+  if (!*claim || config.replica.cluster || !may_serve_alone || model::IsOrReplaces(own, *claim)) {
+    return absl::OkStatus();
+  }
+  return absl::FailedPreconditionError(absl::StrCat(
+      "the ensemble ", model::ClusterIdText(*claim),
+      " has this server as a member, so its data directory was probably empty by mistake. To "
+      "return to that ensemble, start it with --cluster-id ",
+      model::ClusterIdText(*claim),
+      " on its earlier directory or on an empty one. To go on alone instead, delete ",
+      config.data_dir, "/claimed"));
+}
+
 bool WaitForDisk(base::Duration duration) {
   NotifyStatus("waiting until the disk of the data directory can be read");
   return PauseUnlessStopped(duration);
@@ -57,10 +78,8 @@ absl::Status Server::Open(std::unique_ptr<machine::Machine> restored) {
                                                         .pause = WaitForDisk});
   if (!opened.ok()) return opened.status();
   opened_ = *std::move(opened);
-  const absl::StatusOr<model::ClusterId> claim = opened_.data_dir->ReadClaim();
-  if (!claim.ok()) return base::Annotate(claim.status(), config_.data_dir);
+  PANDO_RETURN_IF_ERROR(CheckIsNotClaimed(config_, opened_));
   opened_.recovered.cluster = opened_.data_dir->identity().cluster;
-  opened_.recovered.claimed_by = *claim;
   awaits_repair_ = damage_.summary().set_aside;
   may_put_back_ = opened_.may_put_back;
   if (opened_.damage_has_passed) restart_.ForgetRestarts();

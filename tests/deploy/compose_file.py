@@ -27,7 +27,7 @@ exec "$@"
 """
 
 
-def start(name, stack):
+def start(name, stack, volumes):
     policy, image = sys.argv[1:]
     service = SERVICES[name]
     container = subprocess.check_output(
@@ -36,15 +36,20 @@ def start(name, stack):
         text=True).strip()
     options = [f"--env={key}={value}" for key, value in service["environment"].items()]
     for volume in service.get("volumes", ()):
-        folder = stack.enter_context(tempfile.TemporaryDirectory())
-        os.chown(folder, 65532, 0)
-        options.append(f"--volume={folder}:{volume.split(':')[1]}")
+        volume_name, target = volume.split(":", 1)
+        if volume_name not in volumes:
+            volumes[volume_name] = stack.enter_context(tempfile.TemporaryDirectory())
+            os.chown(volumes[volume_name], 65532, 0)
+        options.append(f"--volume={volumes[volume_name]}:{target}")
+    words = [*service.get("entrypoint", ["pando-entrypoint"]),
+             *(word.replace("$$", "$") for word in service.get("command", ()))]
     process = stack.enter_context(subprocess.Popen(
         ["unshare", "--net", "sh", "-ec", PLUG_IN, "sh", name, ADDRESSES[name],
          "buildah", "run", *options, container, "--",
-         "sh", "-c", 'echo $$; exec pando-entrypoint "$@"', "sh", *service.get("command", ())],
+         "sh", "-c", 'echo $$; exec "$@"', "sh", *words],
         stdout=subprocess.PIPE, stdin=subprocess.DEVNULL))
-    stack.callback(os.kill, int(process.stdout.readline()), signal.SIGTERM)
+    pid = int(process.stdout.readline())
+    stack.callback(lambda: process.poll() is None and os.kill(pid, signal.SIGTERM))
 
 
 def writes_through_the_console():
@@ -62,10 +67,11 @@ def main():
     subprocess.run(["ip", "-batch", "-"], input=BRIDGE, text=True, check=True)
     with contextlib.ExitStack() as stack:
         # Start in reverse order, to check that the console may be up before any server.
+        volumes = {}
         for name in reversed(SERVICES):
-            start(name, stack)
+            start(name, stack, volumes)
         harness.wait_until(writes_through_the_console, "a write through the console")
-        for name in SERVICES.keys() - {"console"}:
+        for name in SERVICES.keys() - {"console", "bootstrap"}:
             read = subprocess.check_output(
                 [harness.PANDO, f"--endpoints={ADDRESSES[name]}:7400", "--timeout=30s", "-oraw",
                  "get", "--linearizable", "/greeting"], env=harness.clean_environment())

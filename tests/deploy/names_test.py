@@ -153,9 +153,10 @@ class Runbooks(unittest.TestCase):
 class Flags(unittest.TestCase):
     def test_the_chart_knows_each_flag(self):
         only_for_tests = {"store-interval", "wal-segment-bytes", "snapshot-interval"}
+        of_earlier_releases = {"hold-upgrades"}
         schema = json.loads((CHART / "values.schema.json").read_text())
         self.assertEqual(set(schema["properties"]["config"]["propertyNames"]["enum"]),
-                         documented_flags() | only_for_tests)
+                         documented_flags() | only_for_tests | of_earlier_releases)
 
     def test_variables_exist(self):
         known = {"PANDO_" + flag.upper().replace("-", "_") for flag in documented_flags()}

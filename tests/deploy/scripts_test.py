@@ -82,7 +82,8 @@ class Start(Script):
         code, output, calls = self.run_script(POD_NAME=pod, PANDO_DATA_DIR=str(self.data),
                                               **environment)
         self.assertEqual(code, 0, output)
-        words = calls[-1].split(" ", 3)
+        *_, start = (call for call in calls if call.startswith("pandod "))
+        words = start.split(" ", 3)
         self.assertEqual(words[:3], ["pandod", "--id", pod.rsplit("-", 1)[1]])
         return words[3]
 
@@ -97,6 +98,25 @@ class Start(Script):
         self.data.mkdir(parents=True)
         (self.data / "identity").touch()
         self.assertEqual(self.started_with("pando-1"), self.JOINS)
+
+    def test_a_server_that_waits_to_join_is_added_unless_it_has_a_certificate(self):
+        # The server runs until it is added, for at most TURNS tenths of a second.
+        (self.bin / "pandod").write_text(
+            '#!/bin/sh\nfor _ in $(seq "$TURNS"); do\n'
+            '  if grep -q "member add" "$STATE/calls"; then break; fi; /bin/sleep 0.1\n'
+            'done\nrm "$STATE/answer.sleep"')
+        (self.bin / "pando").write_text(FAKE.replace("exit 69", 'echo "$WHY"; exit 69'))
+        add = "pando --endpoints pando:7400 member add 4 pando-4.peers:7401 --voter"
+        for why, certificate, adds in (("run `pando member add`", "", True),
+                                       ("run `pando member add`", "tls.crt", False),
+                                       ("the server knows no leader", "", False)):
+            (self.folder / "calls").unlink(missing_ok=True)
+            self.answer("sleep")
+            _, _, calls = self.run_script(
+                POD_NAME="pando-4", PANDO_DATA_DIR=str(self.data), WHY=why,
+                PANDO_ADVERTISE_PEER="pando-4.peers:7401", PANDO_PEER_TLS_CERT=certificate,
+                TURNS="300" if adds else "10")
+            self.assertEqual(add in calls, adds, (why, certificate))
 
     def test_a_release_that_has_joined_never_forms_an_ensemble(self):
         self.answer("plan-start 2", "form\n")
@@ -488,6 +508,24 @@ class Entrypoint(Script):
     def test_it_runs_the_tool_instead_of_a_server(self):
         self.answer("pando init")
         self.assertEqual(self.run_script("entrypoint", "pando", "init")[::2], (0, ["pando init"]))
+
+    def test_the_peer_port_is_open_only_if_the_settings_name_other_servers(self):
+        (self.bin / "pandod").write_text('#!/bin/sh\necho "${PANDO_LISTEN_PEER:-unset}"')
+        files = {}
+        for name, line in (("single", "# join = a:1"), ("member", ' initial-cluster = ["1=a:1"]'),
+                           ("own", "listen-peer = a:1")):
+            files[name] = str(self.folder / name)
+            pathlib.Path(files[name]).write_text(f"id = 1\n{line}\n")
+        for flags, variables, address in (
+                ((), {}, "none"),
+                (("--join-as=voter", "--config", files["single"]), {}, "none"),
+                (("--join", "a:1"), {}, "0.0.0.0:7401"),
+                ((), {"PANDO_INITIAL_CLUSTER": "1=a:1,2=b:1"}, "0.0.0.0:7401"),
+                ((f"--config={files['member']}",), {}, "0.0.0.0:7401"),
+                ((), {"PANDO_CONFIG": files["own"]}, "unset"),
+                ((), {"PANDO_LISTEN_PEER": "a:1"}, "a:1")):
+            self.assertEqual(self.run_script("entrypoint", *flags, **variables)[1].strip(), address,
+                             (flags, variables))
 
     def test_the_zookeeper_port_can_be_published(self):
         self.assertEqual(self.zookeeper_address("--id", "2"), "0.0.0.0:7403")

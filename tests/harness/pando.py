@@ -200,17 +200,18 @@ class Ensemble:
 
     They are founded as those of `pando init` are: they have --cluster-id, and the first wait for
     one of them runs `pando bootstrap`, with `self.client_flags`. If `flags` has --cluster-id, that
-    command is left to the test. Without `with_id`, they found the ensemble by themselves."""
+    command is left to the test. Without `with_id`, they have no --cluster-id."""
 
     server_class = Server
 
     def __init__(self, folder, *flags, count=3, with_id=True):
         self.folder = pathlib.Path(folder)
         names = {flag.split("=")[0] for flag in flags}
-        self.awaits_bootstrap = with_id and "--cluster-id" not in names
+        self.awaits_bootstrap = "--cluster-id" not in names
         self.client_flags = []
         if self.awaits_bootstrap:
-            flags += (f"--cluster-id={secrets.randbits(62) | 1 << 62:016x}",)
+            if with_id:
+                flags += (f"--cluster-id={secrets.randbits(62) | 1 << 62:016x}",)
             if names & {"--super-digest", "--admin-identity", "--sasl-super-users"}:
                 flags += ("--admin-credential=on",)
         self.flags = flags
@@ -227,19 +228,36 @@ class Ensemble:
             return
         answers = [self.servers[i].http("/readyz") for i in self.founders]
         if all("pando bootstrap" in text for _, text in answers):
-            first = self.servers[self.founders[0]]
-            credential = first.data_dir / "admin.auth"
-            first.pando("bootstrap", *self.client_flags,
-                        *(["--auth-file", credential] if credential.exists() else []))
+            self.administer(self.servers[self.founders[0]], "bootstrap")
         elif all(status != 200 for status, _ in answers):
             return
         self.awaits_bootstrap = False
 
+    def administer(self, server, *words, **run):
+        """Runs the CLI against `server`, with its data directory's credential if there is one."""
+        credential = server.data_dir / "admin.auth"
+        return server.pando(*words, *self.client_flags,
+                            *(["--auth-file", credential] if credential.exists() else []), **run)
+
+    def add_if_waiting(self, joiner):
+        """Runs `pando member add` for a server with --join, no data and no peer's certificate."""
+        names = {word.split("=")[0] for word in joiner.command()}
+        if ("--join" not in names or "--peer-tls-cert" in names
+                or "waits for a server of its --join" not in joiner.http("/readyz")[1]):
+            return
+        advertised = [flag.split("=")[1] for flag in joiner.flags if "--advertise-peer=" in flag]
+        peer = advertised[-1] if advertised else f"127.0.0.1:{joiner.ports[1]}"
+        voter = ["--voter"] if "--join-as=voter" in joiner.flags else []
+        if member := next((one for one in self.running() if one.http("/readyz")[0] == 200), None):
+            self.administer(member, "member", "add", joiner.id, peer, *voter, check=False)
+
     def make(self, server_id, *flags, **options):
-        """Returns another server, without starting it or adding it to `servers`."""
+        """Returns another server, without starting it or adding it to `servers`.
+
+        If it has --join, a wait for it also adds it to the members."""
         options.setdefault("data_dir", self.folder / f"data-{server_id}")
         server = self.server_class(self.folder, *self.flags, *flags, server_id=server_id, **options)
-        server.while_unready = self.bootstrap
+        server.while_unready = lambda: (self.bootstrap(), self.add_if_waiting(server))
         return server
 
     def start(self):

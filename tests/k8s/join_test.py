@@ -66,6 +66,12 @@ class OldServers:
         members = json.loads(self.pando("status", "-o", "json"))["members"]
         return [member["id"] for member in members if member["role"] != "LEARNER"]
 
+    def add_pods(self, *ids):
+        """Adds the release's servers as learners, which they need if they have no certificate."""
+        for i in ids:
+            assert self.pando("--auth-file", "/var/lib/pando/pando/admin.auth", "member", "add",
+                              str(i), f"pando-{i}.pando-peers.pando.svc.cluster.local:7401")
+
     def values(self):
         """Returns the values with which a release joins these servers, as soon as they serve."""
         wait_until(lambda: self.pando("health"), "the old servers serve")
@@ -100,6 +106,8 @@ class TakeOver(statefulset_test.ChartLifecycle):
         return dict.fromkeys(range(4, count + 4), "VOTER")
 
     def install(self):
+        if "tls.enabled" not in self.VALUES:
+            self.old.add_pods(4, 5, 6)
         self.found()
         self.cluster.wait_ready()
         self.assertEqual(self.members(), {1: "VOTER", 2: "VOTER", 3: "VOTER",
@@ -191,6 +199,7 @@ class WrongValues(unittest.TestCase):
     def test_an_id_that_is_taken(self):
         wrong = {"join.firstId": 3}
         cluster = self.install(wrong)
+        self.old.add_pods(4, 5)
         cluster.wait_ready("pando-4", "pando-5")
         status, output = cluster.upgrade(self.old.values() | wrong | {"join.takeOver": "true"})
         self.assertEqual(status, 1, output)

@@ -397,6 +397,10 @@ class TakeOver(ChartLifecycle):
             "zookeeper": {"enabled": True}, "service": {"ports": {"zookeeper": 2181}},
             "join": {"firstId": 4, "servers": [f"{host}:2888" for host in self.OLD_HOSTS],
                      "from": [{"podSelector": {"matchLabels": {"app": "zk"}}}]}}))
+        for i in 4, 5, 6:
+            self.kubectl("exec", "zk-0", "--", "pando", "--auth-file", "/data/pando/admin.auth",
+                         "member", "add", str(i),
+                         f"pando-{i}.pando-peers.{self.NAMESPACE}.svc.cluster.local:7401")
         self.helm("install", CHART, "--wait", "--values", values, **{
             "image.repository": IMAGE, "image.tag": TAG, "resources.requests.cpu": "50m"})
         self.assertEqual([self.roles()[pod] for pod in self.pods()], ["LEARNER"] * 3)

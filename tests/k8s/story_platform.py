@@ -120,6 +120,10 @@ class Kubernetes(Reader, Deployment):
         self.add_values_of(TAKE_OVER)
         self.add_values({"clusterId": status["cluster_id"]})
         self.follow(TAKE_OVER)
+        for i in 4, 5, 6:
+            self.kubectl("exec", "zk-0", "--", "pando", "member", "add", str(i),
+                         f"pando-{i}.pando-peers.pando.svc.cluster.local:7401",
+                         "--auth-file", "/data/pando/admin.auth")
         self.follow(TAKE_OVER, 1)
         self.point_clients_at({"app.kubernetes.io/component": "server"})
         self.add_values_of(TAKE_OVER, 1)

@@ -53,6 +53,7 @@ constexpr Hunt kHunts[] = {
     {Mutant::kUnverifiedCommitted, "unverified-committed", 60},
     {Mutant::kOldAppendCuts, "old-append-cuts", 20},
     {Mutant::kTwoChangesAtOnce, "two-changes-at-once", 150},
+    {Mutant::kAnyoneJoins, "anyone-joins", 60},
     {Mutant::kNeededDamageSkipped, "needed-damage-skipped", 60},
     {Mutant::kReplacementKeepsVote, "replacement-keeps-vote", 60},
     {Mutant::kReplacementKeepsProgress, "replacement-keeps-progress", 60},

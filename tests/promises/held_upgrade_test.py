@@ -18,7 +18,7 @@ class HeldUpgrade(DoctorCase):
         unpack("format-14-release-0.6.0.tar.xz", self.folder)
 
     def test_features_stay_off_until_an_administrator_declares_it_final(self):
-        with running(self.folder / "ensemble-clean", 3, hold_upgrades="on") as (first, _, third):
+        with running(self.folder / "ensemble-clean", 3) as (first, _, third):
             contents.remove_future_voter(first, self.folder / "ensemble-clean")
             report = self.expect({"upgrade-not-final": []}, first, "upgrade", AS_SUPERUSER)
             self.assertIn("`pando finalize-upgrade`", report.text("upgrade-not-final"))
@@ -41,11 +41,16 @@ class HeldUpgrade(DoctorCase):
             self.assertTrue(has_new_feature(third))
             self.expect({}, first, "upgrade", AS_SUPERUSER)
 
+    def test_the_setting_that_would_not_hold_it_is_refused(self):
+        status, said = self.server("--hold-upgrades=off").run_to_end()
+        self.assertEqual(status, 2, said)
+        self.assertIn("`pando finalize-upgrade`", said)
+
     def test_a_restored_ensemble_has_all_features(self):
         folder = self.folder / "backup"
         self.server().pando("snapshot", "restore", folder / "backup.snapshot", "--data-dir",
                             folder / "1")
-        with running(folder, 1, hold_upgrades="on") as (server,):
+        with running(folder, 1) as (server,):
             self.assertTrue(has_new_feature(server))
             self.expect({}, server, "upgrade", AS_SUPERUSER)
 

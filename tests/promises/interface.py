@@ -35,7 +35,8 @@ INPUTS = {"acl digest owl": "night",
 # These work, although --help does not list them.
 UNLISTED_COMMANDS = ["certs", "member check-voters", "member role", "member plan-start"]
 UNLISTED_FLAGS = ["--backup", "--backup-tree", "--backup-complete", "--restore", "--restore-above",
-                  "--store-interval", "--wal-segment-bytes", "--snapshot-interval"]
+                  "--store-interval", "--wal-segment-bytes", "--snapshot-interval",
+                  "--hold-upgrades"]
 ROUTES = ["/", "/healthz", "/readyz", "/readyz?verbose", "/metrics", "/commands", "/no-such-route"]
 
 

@@ -18,6 +18,8 @@ ALLOWED = {
     " / options / pandod / --snapshot-interval=1h is gone",
     " / options / pandod / --store-interval=500ms is gone",
     " / options / pandod / --wal-segment-bytes=64MiB is gone",
+    # Upgrades are always held. The value `on` is still accepted, and `off` names the step to take.
+    " / options / pandod / --hold-upgrades=off is gone",
     # A place's name also has the number of its claim. The manual promises only that it is a path.
     *(f" / output / -o {form} elect /election -- sh -c 'echo $PANDO_OWNERSHIP_PATH "
       "$PANDO_FENCING_TOKEN' / output / 0 / 0 was '/election/session-0 0' and is "

@@ -22,7 +22,6 @@ from harness.sorting_mutex import GO, SortingMutex
 OLD = pathlib.Path(os.environ["RELEASE_BIN"])
 OLD_PANDOD, NEW_PANDOD = str(OLD / "pandod"), harness.PANDOD
 WRITES_MAX = 100_000
-HOLDING = harness.clean_environment() | {"PANDO_HOLD_UPGRADES": "on"}
 
 
 class AdministeredEnsemble(harness.Ensemble):
@@ -77,6 +76,11 @@ def assert_old_version(server):
 
 def wait_for_new_version(server):
     harness.wait_until(lambda: takes_a_newer_request(server), "the new version")
+
+
+def finalize(ensemble):
+    harness.wait_until(lambda: ensemble.pando("finalize-upgrade", check=False).returncode == 0,
+                       "a final upgrade")
 
 
 def terminate(server):
@@ -141,15 +145,15 @@ class RollingUpgrade(harness.TestCase):
         self.work()
 
     def roll(self, pandod):
-        """Restarts all servers, of which only the first holds upgrades. Each leads right after its
-        start, and the last one then takes every kind of write."""
+        """Restarts all servers. Each leads right after its start, and the last one then takes every
+        kind of write."""
         for server, stop in zip(self.ensemble.servers.values(),
                                 (terminate, harness.Server.kill, terminate), strict=True):
             stop(server)
             if pandod == OLD_PANDOD:
                 run_old("pandod", "--check", server.data_dir)
             server.pandod = pandod
-            server.start(env=HOLDING if server.id == 1 else harness.clean_environment())
+            server.start()
             self.lead_with(server)
             self.wait_for_writes()
         contents.write_every_kind(server, next(self.tops))
@@ -196,7 +200,6 @@ class RollingUpgrade(harness.TestCase):
         servers = self.ensemble.servers
         self.work()
         self.restart(1, NEW_PANDOD, terminate)
-        # While an old member is left, the way back is open.
         self.restart(1, OLD_PANDOD, terminate)
         self.restart(1, NEW_PANDOD, harness.Server.kill)
         self.restart(2, NEW_PANDOD, terminate)
@@ -204,8 +207,9 @@ class RollingUpgrade(harness.TestCase):
         self.join(5, OLD_PANDOD, leader=servers[1])
         self.work()
         self.restart(3, NEW_PANDOD, harness.Server.kill)
-        assert_old_version(servers[1])
         self.restart(5, NEW_PANDOD, terminate)
+        assert_old_version(servers[1])
+        finalize(self.ensemble)
         wait_for_new_version(servers[1])
         self.assert_nothing_is_lost()
 
@@ -224,9 +228,7 @@ class RollingUpgrade(harness.TestCase):
 
         self.roll(NEW_PANDOD)
         assert_old_version(servers[3])
-        harness.wait_until(
-            lambda: self.ensemble.pando("finalize-upgrade", check=False).returncode == 0,
-            "a final upgrade")
+        finalize(self.ensemble)
         wait_for_new_version(servers[1])
         self.wait_for_writes()
         self.assert_nothing_is_lost()
@@ -259,7 +261,7 @@ class MixedLocks(harness.TestCase):
         server = self.ensemble.servers[server_id]
         terminate(server)
         server.pandod = NEW_PANDOD
-        server.start(env=HOLDING)
+        server.start()
         self.ensemble.pando("--timeout=60s", "create", f"/upgraded-{server_id}")
 
     def wait_behind_a_lock(self, client, path, *form):
@@ -287,9 +289,7 @@ class MixedLocks(harness.TestCase):
         client = self.connect(2)
         self.hand_over(waiters.pop(), client)
         assert_old_version(self.ensemble.servers[1])
-        harness.wait_until(
-            lambda: self.ensemble.pando("finalize-upgrade", check=False).returncode == 0,
-            "a final upgrade")
+        finalize(self.ensemble)
         waiters[0].client = client
         self.assertEqual(waiters[0].names(), [b"ours", b""])
         self.hand_over(waiters.pop(), client)
@@ -300,7 +300,7 @@ class OneServer(harness.TestCase):
         server = self.server(*contents.flags())
         for number, pandod in enumerate((OLD_PANDOD, NEW_PANDOD, OLD_PANDOD)):
             server.pandod = pandod
-            server.start(env=HOLDING)
+            server.start()
             contents.write_every_kind(server, f"/app/{number}")
             self.assertIn("/app/0/members/a", contents.nodes(server))
             server.kill()

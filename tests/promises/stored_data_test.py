@@ -143,7 +143,7 @@ class DataDirectories(Unpacked):
         self.assert_opens("ensemble-clean", 3)
 
     def test_an_ensemble_that_was_killed(self):
-        self.assert_opens("ensemble-killed", 3, hold_upgrades="on")
+        self.assert_opens("ensemble-killed", 3)
 
     def test_a_tree_is_rebuilt_from_its_snapshot_and_log(self):
         folder, expected = self.copy_of("single-killed")

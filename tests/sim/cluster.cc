@@ -52,8 +52,8 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   common_.raft.tail_bytes_max = rng_.Between(1, 400) * 200;
   common_.raft.append_bytes_max = size_t{1} << rng_.Between(8, 20);
   // Most ensembles are founded as `pando init` does it, and the others without --cluster-id.
-  common_.needs_bootstrap = seed % 4 != 3;
-  if (common_.needs_bootstrap) common_.cluster = kConfiguredCluster;
+  common_.needs_bootstrap = true;
+  if (seed % 4 != 3) common_.cluster = kConfiguredCluster;
   // In some runs, all servers begin with the last release's version and are upgraded one by one.
   common_.machine_version_max = rng_.Chance(750) ? kNewVersion : kPreviousVersion;
   common_.self_repair = rng_.Chance(900);
@@ -83,17 +83,21 @@ Cluster::Cluster(uint64_t seed, TraceLine trace)
   const uint64_t size = rng_.Between(1, 5);
   for (uint64_t id = 1; id <= size; ++id) initial_.emplace_back(id);
   for (uint64_t id = 1; id <= size; ++id) AddServer(Joins::kNo);
-  if (common_.needs_bootstrap) Bootstrap();
+  Bootstrap();
 }
 
 void Cluster::Bootstrap() {
   if (is_founded_) return;
+  AskForBootstrap(Pick());
+  schedule_.After(seconds(2), [this] { Bootstrap(); });
+}
+
+void Cluster::AskForBootstrap(SimServer* server) {
   io::RequestBatch batch;
   batch.sink = operator_;  // It ignores the reply, whose tag it does not know.
   batch.requests.push_back(
       {.tag = UINT64_MAX, .deadline = schedule_.now() + seconds(2), .body = io::Bootstrap{}});
-  Pick()->Post(std::move(batch));
-  schedule_.After(seconds(2), [this] { Bootstrap(); });
+  server->Post(std::move(batch));
 }
 
 void Cluster::Trace(const std::string& line) {
@@ -221,6 +225,9 @@ void Cluster::Check() {
     }
     if (!server.server->running()) continue;
     const replica::Replica& replica = server.server->replica();
+    if (replica.raft().membership().Find(kIntruder) != nullptr) {
+      FailInvariant("a server has joined without a certificate, and nobody has added it");
+    }
     invariants_.Check(id, replica.raft(), committed_before_);
     if (replica.raft().role() == raft::Role::kLeader) {
       truth_.CheckLeader(id, replica.raft().term());

@@ -163,6 +163,24 @@ bool Cluster::StartImpostor(model::ServerId id, base::Duration duration) {
   return true;
 }
 
+// A server without a peer's certificate asks to join, and nobody adds it.
+void Cluster::StartIntruder(base::Duration duration) {
+  if (!intruders_.empty() && intruders_.back()->running()) return;
+  SimServerOptions options = common_;
+  options.id = kIntruder;
+  options.initial.clear();
+  options.join = Ids();
+  options.joins_as_voter = true;
+  options.has_certificate = false;
+  options.machine_version_max = kNewVersion;
+  intruders_.push_back(std::make_unique<SimServer>(&schedule_, base::Rng(rng_.Next()), options));
+  SimServer* const intruder = intruders_.back().get();
+  intruder->Start();
+  schedule_.After(duration, [intruder] {
+    if (intruder->running()) intruder->Kill();
+  });
+}
+
 // --- Checks -------------------------------------------------------------------------------------
 
 void Cluster::OnDataLost(model::ServerId id) {
@@ -221,6 +239,10 @@ void Cluster::CheckNothingIsFoundedAnew() {
   }
   for (auto& [id, server] : servers_) {
     if (!server.removed && !server.lost() && server.server->DeleteLog()) server.server->Start();
+  }
+  // Not even a mistaken command may found an ensemble, because they have set their data aside.
+  for (auto& [id, server] : servers_) {
+    if (server.server->running()) AskForBootstrap(server.server.get());
   }
   Step(schedule_.now() + std::chrono::seconds(2));
   if (Leader() != nullptr) FailInvariant("servers without their data have a leader" + Describe());

@@ -120,6 +120,7 @@ bool Cluster::Do(Fault fault) {
       one->Kill();
       one->SetMachineVersion(kNewVersion);
       Restart(server, milliseconds(rng_.Between(10, 500)));
+      schedule_.After(seconds(2), [this] { FinalizeUpgrade(); });
       return true;
     case Fault::kSlowApply:
       if (common_.long_job_cost == SimServerOptions().long_job_cost) return false;
@@ -156,6 +157,7 @@ bool Cluster::Do(Fault fault) {
     case Fault::kAppliedLogRot:
       return RotAppliedLogs();
     case Fault::kImpostor:
+      StartIntruder(while_it_lasts);
       return StartImpostor(one->id(), while_it_lasts);
     case Fault::kTailRot:
       return RotTail(server, down);
@@ -217,6 +219,18 @@ void Cluster::Split(const std::set<model::ServerId>& side, bool one_way) {
 }
 
 // --- The operator -------------------------------------------------------------------------------
+
+// The command fails unless the leader hears all members, and all have been upgraded.
+void Cluster::FinalizeUpgrade() {
+  SimServer* const leader = Leader();
+  if (leader == nullptr) return;
+  io::RequestBatch batch;
+  batch.sink = operator_;  // It ignores the reply, whose tag it does not know.
+  batch.requests.push_back({.tag = UINT64_MAX,
+                            .deadline = schedule_.now() + seconds(2),
+                            .body = model::Command{.body = model::SetMachineVersion{}}});
+  leader->Post(std::move(batch));
+}
 
 void Cluster::Join() {
   const bool as_voter = rng_.Chance(400);

@@ -36,6 +36,7 @@ class Cluster {
 
  private:
   static constexpr size_t kServersMax = 9;
+  static constexpr model::ServerId kIntruder{102};
   // Versions of the machine's behaviour.
   static constexpr uint32_t kPreviousVersion = model::kOldestServedVersion;
   static constexpr uint32_t kNewVersion = model::kNewestVersion;
@@ -62,6 +63,7 @@ class Cluster {
   Server& AddServer(Joins joins);
   // Repeats `pando bootstrap` until the ensemble has been founded.
   void Bootstrap();
+  void AskForBootstrap(SimServer* server);
   SimServer* Pick();
   SimServer* PickRunning();
   SimServer* Leader();
@@ -88,6 +90,7 @@ class Cluster {
   void Split(const std::set<model::ServerId>& side, bool one_way);
   void LowerTimingsButTheLeaders();
   void ReplaceLostMembers();
+  void FinalizeUpgrade();
   void Join();
   void PromoteConcurrently();
   void Promote(model::ServerId id);
@@ -101,6 +104,7 @@ class Cluster {
   bool RotTail(Server& server, base::Duration leader_down);
   bool RollBack(Server& server, base::Duration leader_down);
   bool StartImpostor(model::ServerId id, base::Duration duration);
+  void StartIntruder(base::Duration duration);
   void OnDataLost(model::ServerId id);
   void OnRepaired(model::ServerId id);
   void CheckRepairs(const raft::Raft& leader);
@@ -132,6 +136,8 @@ class Cluster {
   std::unique_ptr<SimServer> clone_;
   // Processes with the id of a member and an empty disk. Only the last one may run.
   std::vector<std::unique_ptr<SimServer>> impostors_;
+  // Processes with the id kIntruder. Only the last one may run.
+  std::vector<std::unique_ptr<SimServer>> intruders_;
   bool is_founded_ = false;  // Some server has applied the cluster id.
   std::vector<model::ServerId> initial_;
   std::vector<std::shared_ptr<ClusterClient>> clients_;

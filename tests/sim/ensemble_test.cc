@@ -14,7 +14,7 @@ namespace {
 
 // Seed 341: the answer was lost for lack of a channel, and the question was not repeated.
 TEST_F(EnsembleTest, FormsAfterLostReply) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(2);
   network_.Block(ServerId(2), ServerId(1));
   Start(1);

@@ -132,7 +132,7 @@ TEST_F(HealthTest, AReadWaitsUntilTheLogIsApplied) {
 }
 
 TEST_F(HealthTest, AReadWaitsUntilANewEnsembleHasARoot) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(1);
   Start(1);
   EXPECT_TRUE(Call(1, Get())->ok());

@@ -16,20 +16,18 @@ class HeldUpgradeTest : public EnsembleTest {
  protected:
   static constexpr uint32_t kOld = model::kOldestServedVersion;
   static constexpr uint32_t kNew = model::kNewestVersion;
-  enum class Flag : uint8_t { kNone, kHold };
 
   HeldUpgradeTest() { options_.machine_version_max = kOld; }
 
-  void Restart(uint64_t id, uint32_t version, Flag flag) {
+  void Restart(uint64_t id, uint32_t version) {
     SimServer& server = *servers_.at(id);
     if (server.running()) server.Kill();
     server.SetMachineVersion(version);
-    server.SetHoldsUpgrades(flag == Flag::kHold);
     Start(id);
     schedule_.RunFor(seconds(3));
   }
-  void RestartAll(uint32_t version, Flag flag) {
-    for (const auto& [id, server] : servers_) Restart(id, version, flag);
+  void RestartAll(uint32_t version) {
+    for (const auto& [id, server] : servers_) Restart(id, version);
   }
   model::Error Submit(uint64_t id, model::CommandBody body) {
     model::Command command;
@@ -40,25 +38,23 @@ class HeldUpgradeTest : public EnsembleTest {
   uint32_t Version() { return ReplicaOf(Leader()).machine().version(); }
 };
 
-TEST_F(HeldUpgradeTest, OneMemberHoldsWhoeverLeadsAndAlsoWhileItIsDown) {
+TEST_F(HeldUpgradeTest, ItIsHeldWhoeverLeadsAndAlsoWhileAMemberIsDown) {
   StartThree();
-  Restart(1, kNew, Flag::kHold);
-  for (const uint64_t id : {2U, 3U}) Restart(id, kNew, Flag::kNone);
+  RestartAll(kNew);
   for (const uint64_t id : {1U, 2U, 3U}) {
     ASSERT_TRUE(Administer(id, io::TransferLeadership{ServerId(id)})->ok());
     schedule_.RunFor(seconds(3));
     EXPECT_EQ(Version(), kOld) << id;
   }
   servers_.at(1)->Kill();
-  for (const uint64_t id : {2U, 3U}) Restart(id, kNew, Flag::kNone);
+  for (const uint64_t id : {2U, 3U}) Restart(id, kNew);
   EXPECT_EQ(Version(), kOld);
 }
 
 // A leader trusts the membership, even about its own binary.
 TEST_F(HeldUpgradeTest, TheMembershipShowsNoNewerVersionOfAnyMember) {
   StartThree();
-  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kNone);
-  Restart(3, kNew, Flag::kHold);
+  RestartAll(kNew);
   options_.machine_version_max = kNew;
   MakeJoiner(4);
   Start(4);
@@ -74,9 +70,9 @@ TEST_F(HeldUpgradeTest, TheMembershipShowsNoNewerVersionOfAnyMember) {
 
 TEST_F(HeldUpgradeTest, AllServersCanGoBackAtOnce) {
   StartThree();
-  RestartAll(kNew, Flag::kHold);
+  RestartAll(kNew);
   for (const auto& [id, server] : servers_) server->Kill();
-  RestartAll(kOld, Flag::kNone);
+  RestartAll(kOld);
   for (const auto& [id, server] : servers_) ASSERT_EQ(server->stop_reason(), "");
   EXPECT_TRUE(Write(1, "a")->ok());
   EXPECT_EQ(Version(), kOld);
@@ -84,18 +80,18 @@ TEST_F(HeldUpgradeTest, AllServersCanGoBackAtOnce) {
 
 TEST_F(HeldUpgradeTest, AFollowerDeclaresItFinalAndTheNextOneIsHeldAgain) {
   StartThree();
-  RestartAll(kNew, Flag::kHold);
+  RestartAll(kNew);
   EXPECT_EQ(Version(), kOld);
   const uint64_t follower = Leader() % 3 + 1;
   EXPECT_TRUE(Finalize(follower).ok());
-  EXPECT_EQ(Version(), kNew);
-  RestartAll(kNew + 1, Flag::kHold);
+  EXPECT_EQ(ReplicaOf(follower).machine().version(), kNew);
+  RestartAll(kNew + 1);
   EXPECT_EQ(Version(), kNew);
 }
 
 TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsOld) {
   StartThree();
-  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew);
   for (const uint64_t id : {1U, 3U}) {
     EXPECT_THAT(Finalize(id).detail, testing::HasSubstr("member 3 supports only version 14"));
   }
@@ -104,7 +100,7 @@ TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsOld) {
 
 TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsSilent) {
   StartThree();
-  RestartAll(kNew, Flag::kHold);
+  RestartAll(kNew);
   servers_.at(3)->Pause(seconds(5));
   schedule_.RunFor(seconds(3));
   EXPECT_THAT(Finalize(1).detail, testing::HasSubstr("member 3 is not connected"));
@@ -119,7 +115,7 @@ TEST_F(HeldUpgradeTest, ItCannotBecomeFinalWhileAMemberIsSilent) {
 
 TEST_F(HeldUpgradeTest, TheCommandCanBeRepeatedWhileAMemberIsDown) {
   StartThree();
-  RestartAll(kNew, Flag::kHold);
+  RestartAll(kNew);
   ASSERT_TRUE(Finalize(1).ok());
   servers_.at(3)->Kill();
   schedule_.RunFor(seconds(3));
@@ -137,19 +133,8 @@ TEST_F(HeldUpgradeTest, AServerThatHasYetToJoinRefusesTheCommand) {
   EXPECT_EQ(Version(), kOld);
 }
 
-TEST_F(HeldUpgradeTest, ItEndsWhenNoMemberHoldsAnyMore) {
-  StartThree();
-  RestartAll(kNew, Flag::kHold);
-  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kNone);
-  EXPECT_EQ(Version(), kOld);
-  Restart(3, kNew, Flag::kNone);
-  schedule_.RunFor(seconds(3));
-  EXPECT_EQ(Version(), kNew);
-}
-
 TEST_F(HeldUpgradeTest, ANewEnsembleBeginsWithTheNewestVersion) {
   options_.machine_version_max = kNew;
-  options_.holds_upgrades = true;
   StartThree();
   EXPECT_EQ(Version(), kNew);
 }
@@ -162,14 +147,14 @@ TEST_F(HeldUpgradeTest, ItOutlastsAMemberThatHasNeverLeftTheFirstVersionOfATakeo
     server->Kill();
     server->SetVersionFloor(model::kMoveVersion);
   }
-  for (const uint64_t id : {1U, 2U}) Restart(id, kOld, Flag::kNone);
+  for (const uint64_t id : {1U, 2U}) Restart(id, kOld);
   schedule_.RunFor(seconds(30));
   ASSERT_EQ(ReplicaOf(Leader()).raft().membership().members.at(0).version_max, kOld);
   for (const uint64_t id : {1U, 2U}) {
     servers_.at(id)->Kill();
     servers_.at(id)->SetVersionFloor(kOld);
   }
-  for (const uint64_t id : {1U, 2U}) Restart(id, kNew, Flag::kHold);
+  for (const uint64_t id : {1U, 2U}) Restart(id, kNew);
   schedule_.RunFor(seconds(30));
   ASSERT_TRUE(Administer(1, io::RemoveMember{ServerId(3)})->ok());
   schedule_.RunFor(seconds(3));
@@ -180,7 +165,7 @@ TEST_F(HeldUpgradeTest, TheFirstVersionOfATakeoverIsNotHeld) {
   options_.machine_version_max = model::kMoveVersion;
   StartThree();
   for (const auto& [id, server] : servers_) server->Kill();
-  RestartAll(kNew, Flag::kHold);
+  RestartAll(kNew);
   schedule_.RunFor(seconds(3));
   EXPECT_EQ(Version(), kNew);
 }
@@ -203,12 +188,12 @@ class VersionFloorTest : public HeldUpgradeTest {
     StartThree();
     KillAll();
     for (const auto& [id, server] : servers_) server->SetVersionFloor(kBelowFloor);
-    RestartAll(kOld, Flag::kHold);
+    RestartAll(kOld);
     ASSERT_EQ(Version(), kBelowFloor);
   }
   void Upgrade(uint64_t id) {
     servers_.at(id)->SetVersionFloor(kOld);
-    Restart(id, kNew, Flag::kHold);
+    Restart(id, kNew);
   }
 };
 
@@ -218,7 +203,6 @@ TEST_F(VersionFloorTest, OldDataIsRaisedBeforeItIsServedEvenWithAMemberDown) {
   KillAll();
   for (const uint64_t id : {1U, 2U}) {
     servers_.at(id)->SetMachineVersion(kNew);
-    servers_.at(id)->SetHoldsUpgrades(true);
     Start(id);
   }
   const auto early = Ask(1, {.body = model::Command{.body = model::CreateNamespace{"/shop"}}});
@@ -231,7 +215,7 @@ TEST_F(VersionFloorTest, OldDataIsRaisedBeforeItIsServedEvenWithAMemberDown) {
   const Reply root = *Call(2, {.body = model::Query{.body = model::Get{"/"}}});
   EXPECT_EQ(std::get<model::OperationResult>(root.result).data, "old");
 
-  Restart(3, kBelowFloor, Flag::kNone);
+  Restart(3, kBelowFloor);
   EXPECT_THAT(StopReason(3), testing::HasSubstr("runs a release before 0.6.0: upgrade it"));
   EXPECT_EQ(StopReason(1) + StopReason(2), "");
 }
@@ -239,9 +223,9 @@ TEST_F(VersionFloorTest, OldDataIsRaisedBeforeItIsServedEvenWithAMemberDown) {
 TEST_F(VersionFloorTest, ANewServerStopsBesideAnOldReleaseWhichCanGoOn) {
   StartThree();
   for (const uint64_t id : {follower_, leader_}) {
-    Restart(id, kNew, Flag::kNone);
+    Restart(id, kNew);
     EXPECT_THAT(StopReason(id), testing::HasSubstr("First upgrade all servers to 0.6.0"));
-    Restart(id, kBelowFloor, Flag::kNone);
+    Restart(id, kBelowFloor);
     EXPECT_TRUE(Write(id, "a")->ok());
     EXPECT_EQ(Version(), kBelowFloor);
   }
@@ -254,7 +238,7 @@ TEST_F(VersionFloorTest, ANewServerStopsUntilTheUpgradeToTheLastReleaseIsFinal) 
   EXPECT_EQ(Version(), kBelowFloor);
 
   servers_.at(1)->SetVersionFloor(kBelowFloor);
-  Restart(1, kOld, Flag::kHold);
+  Restart(1, kOld);
   ASSERT_TRUE(Finalize(2).ok());
   Upgrade(1);  // Its stored tree does not have the new version yet.
   EXPECT_TRUE(Write(1, "a")->ok());
@@ -271,7 +255,7 @@ TEST_F(VersionFloorTest, ANewLeaderDoesNotEndTheHoldOfTheLastRelease) {
     ASSERT_FALSE(servers_.at(1)->running());
     ASSERT_EQ(Version(), kBelowFloor);
     servers_.at(1)->SetVersionFloor(kBelowFloor);
-    Restart(1, kOld, Flag::kHold);
+    Restart(1, kOld);
   }
 }
 

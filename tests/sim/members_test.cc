@@ -88,7 +88,7 @@ TEST_F(MembersTest, NewLeaderRefusesConnectedWipedMember) {
 // A server of another cluster answers at a member's address (NuRaft 504, 640).
 TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
   options_.self_repair = false;
-  OmitClusterId();
+  FormWithoutCommand();
   StartThree();
   servers_.at(follower_)->Kill();
   options_.initial = {ServerId(follower_)};
@@ -99,10 +99,41 @@ TEST_F(MembersTest, RefusesServerOfAnotherCluster) {
   Start(follower_);
   schedule_.RunFor(seconds(10));
   EXPECT_TRUE(HasReported(leader_, "refuses this one: WRONG_CLUSTER"));
-  EXPECT_NE(servers_[follower_]->stop_reason().find("has founded an ensemble alone"),
-            std::string::npos);
+  EXPECT_EQ(servers_[follower_]->stop_reason(), "");
   EXPECT_NE(servers_[follower_]->cluster(), ReplicaOf(leader_).machine().cluster());
   EXPECT_TRUE(Write(leader_, "a")->ok());
+}
+
+TEST_F(MembersTest, AServerWithoutACertificateJoinsOnlyAfterACommand) {
+  StartThree();
+  options_.has_certificate = false;
+  for (const uint64_t id : {4U, 5U}) {
+    MakeJoiner(id);
+    Start(id);
+  }
+  schedule_.RunFor(seconds(5));
+  EXPECT_EQ(ReplicaOf(leader_).raft().membership().members.size(), 3U);
+  EXPECT_FALSE(ReplicaOf(4).machine().cluster());
+  EXPECT_TRUE(HasReported(4, "`pando member add 4 sim:4`"));
+
+  ASSERT_TRUE(
+      Administer(leader_, io::AddMember{{.id = ServerId(4), .peer_address = "sim:4"}})->ok());
+  EXPECT_FALSE(Administer(leader_, io::PromoteMember{ServerId(5)})->ok());
+  schedule_.RunFor(seconds(5));
+  for (const uint64_t id : {4U, 5U}) EXPECT_EQ(servers_.at(id)->gauges().not_serving, "") << id;
+}
+
+TEST_F(MembersTest, AnAddedMemberIsNotGivenToAServerAtAnotherAddress) {
+  StartThree();
+  ASSERT_TRUE(
+      Administer(leader_, io::AddMember{{.id = ServerId(4), .peer_address = "sim:4"}})->ok());
+  options_.has_certificate = false;
+  options_.host = ServerId(100);
+  MakeJoiner(4);
+  Start(4);
+  schedule_.RunFor(seconds(5));
+  EXPECT_FALSE(ReplicaOf(leader_).raft().membership().Find(ServerId(4))->storage);
+  EXPECT_FALSE(ReplicaOf(4).machine().cluster());
 }
 
 // The server may not have the entry yet that raised the version, or not on disk. The version is

@@ -315,11 +315,12 @@ void Network::Connect(Server& from, model::ServerId to) {
   channels_[{id, to}] = channel;
   ++totals_.channels_opened;
   from.endpoint.post(io::PeerReady{peer.id, called->hello.cluster});
-  schedule_->At(
-      channel->last_arrival,
-      [this, channel, event = io::Event(io::PeerOpened{channel->id, from.hello})]() mutable {
-        Arrive(channel, std::move(event));
-      });
+  io::PeerOpened opened{channel->id, from.hello};
+  opened.hello.has_certificate = from.endpoint.has_certificate;
+  schedule_->At(channel->last_arrival,
+                [this, channel, event = io::Event(std::move(opened))]() mutable {
+                  Arrive(channel, std::move(event));
+                });
 }
 
 void Network::Send(Server& from, model::ServerId to, std::vector<io::PeerMessage> messages) {

@@ -78,6 +78,7 @@ class Network {
     std::function<void(io::Event)> post;
     // Called when a peer sends a snapshot with this mark; returns null to refuse it.
     std::function<std::unique_ptr<io::SnapshotReceiver>(const io::StateMark&)> receive;
+    bool has_certificate = true;  // Its calls show a peer's certificate.
   };
   // Called for each message sent; for traces and checks.
   using Probe =

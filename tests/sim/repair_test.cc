@@ -108,7 +108,7 @@ TEST_F(RepairTest, WithoutAnIntactMajorityItWaitsAndSaysWhy) {
 TEST_F(RepairTest, AFounderThatBeganAloneRejoinsTheGrownEnsembleOnceItHasTheId) {
   OmitClusterId();
   Make(1);
-  Start(1);
+  StartAll();
   options_.joins_as_voter = true;
   for (const uint64_t id : {2U, 3U}) {
     MakeJoiner(id);
@@ -120,12 +120,13 @@ TEST_F(RepairTest, AFounderThatBeganAloneRejoinsTheGrownEnsembleOnceItHasTheId) 
   WipeAndStart(1);
   schedule_.RunFor(seconds(4));
   EXPECT_THAT(NotServing(1), HasSubstr("start it with --cluster-id " + ClusterIdText(cluster)));
+  EXPECT_THAT(Call(1, {.body = io::Bootstrap{}})->error.detail, HasSubstr("--cluster-id"));
   // It does not found an ensemble after a restart either, although nobody calls it then.
   ServerOf(1).Kill();
   CutOff(1);
   Start(1);
   schedule_.RunFor(seconds(2));
-  EXPECT_THAT(NotServing(1), HasSubstr("start it with --cluster-id"));
+  EXPECT_THAT(NotServing(1), HasSubstr("Check that its volume is mounted"));
   network_.UnblockAll();
   ServerOf(1).SetCluster(cluster);
   WipeAndStart(1);

@@ -125,7 +125,7 @@ replica::Options SimServer::ReplicaOptions(model::StartCount start) const {
       .id = options_.id,
       .storage = storage_,
       .peer_address = AddressOfHost(options_.advertised_host ? options_.advertised_host : host()),
-      .version_min = options_.holds_upgrades ? model::kVersionMinOfHolder : 1,
+      .version_min = model::kVersionMinOfHolder,
       .version_max = options_.machine_version_max};
   for (const model::ServerId id : options_.initial) {
     options.initial_membership.members.push_back(
@@ -164,9 +164,6 @@ replica::Observer SimServer::Observer(store::DataDir* dir) {
     cluster_ = cluster;
     CHECK(store::ForbidPuttingBack(disk_.get()).ok());
     dir->JoinCluster(cluster).IgnoreError();
-  };
-  observer.on_claimed = [dir](model::ClusterId cluster) {
-    dir->RecordClaim(cluster).IgnoreError();
   };
   observer.on_lineage = [this](const model::Lineage& lineage) {
     return store::StoreLineage(disk_.get(), lineage);
@@ -260,7 +257,6 @@ void SimServer::Start() {
   recovered.lineage = store::ReadLineage(disk_.get()).value();
   recovered.unfinished = started->unfinished;
   recovered.yielded_to = started->yielded_to;
-  recovered.claimed_by = process->dir->ReadClaim().value();
   recovered.raft = {.term = log.term,
                     .vote = log.vote,
                     .previous = log.previous.index,
@@ -281,14 +277,16 @@ void SimServer::Start() {
                                           std::move(loaded.wal), post);
   process->log->SetDelay(disk_delay_min_, disk_delay_max_);
   if (options_.network != nullptr) {
-    process->peers = options_.network->Join(
-        {.id = host(),
-         .address = AddressOfHost(host()),
-         .post = post,
-         .receive = [store = process->store.get()](const io::StateMark& mark) {
-           auto receiver = store->Receive(mark);
-           return receiver.ok() ? *std::move(receiver) : nullptr;
-         }});
+    process->peers =
+        options_.network->Join({.id = host(),
+                                .address = AddressOfHost(host()),
+                                .post = post,
+                                .receive =
+                                    [store = process->store.get()](const io::StateMark& mark) {
+                                      auto receiver = store->Receive(mark);
+                                      return receiver.ok() ? *std::move(receiver) : nullptr;
+                                    },
+                                .has_certificate = options_.has_certificate});
   }
   replica::Adapters adapters;
   adapters.log = process->log.get();

@@ -52,9 +52,9 @@ struct SimServerOptions {
   // A server with a version below model::kOldestServedVersion stands for a release before 0.6.0.
   uint32_t machine_version_max = model::kNewestVersion;
   uint32_t version_floor = model::kOldestServedVersion;  // at most `machine_version_max` counts
-  bool holds_upgrades = false;
   bool self_repair = true;
   bool joins_as_voter = false;
+  bool has_certificate = true;  // a peer's
   raft::Config raft;
   base::Duration wall_offset{0};
   // Called for every entry that this server applies, and for every event that the replica reports.
@@ -170,8 +170,6 @@ class SimServer {
     options_.machine_version_max = version_max;
     stop_reason_.clear();
   }
-  // Sets whether the next start has --hold-upgrades.
-  void SetHoldsUpgrades(bool holds) { options_.holds_upgrades = holds; }
   // Sets the heartbeat interval and the election timeout of the next start.
   void SetTiming(const raft::Config& config) { options_.raft = config; }
   // Sets the flags of the next start that say to which ensemble the server belongs. That start is

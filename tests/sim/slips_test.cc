@@ -34,7 +34,7 @@ class SlipTest : public EnsembleTest {
 };
 
 TEST_F(SlipTest, AFormingServerNamesThoseThatAreMissing) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(3);
   Start(1);
   Start(2);
@@ -44,7 +44,7 @@ TEST_F(SlipTest, AFormingServerNamesThoseThatAreMissing) {
 }
 
 TEST_F(SlipTest, AMistypedListStopsNobodyAndCanBeCorrected) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(3);
   SimServerOptions wrong = options_;
   wrong.mistyped[ServerId(1)] = "sin:1";
@@ -66,7 +66,7 @@ TEST_F(SlipTest, AMistypedListStopsNobodyAndCanBeCorrected) {
 }
 
 TEST_F(SlipTest, AnEnsembleThatFormedWithoutAServerDoesNotStopIt) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(3);
   SimServerOptions wrong = options_;
   wrong.initial = {ServerId(2), ServerId(3)};
@@ -82,7 +82,7 @@ TEST_F(SlipTest, AnEnsembleThatFormedWithoutAServerDoesNotStopIt) {
 }
 
 TEST_F(SlipTest, TheDirectoryOfALoneFounderRefusesALargerList) {
-  OmitClusterId();
+  FormWithoutCommand();
   Make(1);
   Start(1);
   WriteAndSettle(1, 1);

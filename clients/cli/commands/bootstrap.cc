@@ -71,8 +71,7 @@ absl::Status Bootstrap(const Globals& globals, const BootstrapArguments& argumen
 
 void AddBootstrap(CommandLine* line) {
   const Command<BootstrapArguments> added =
-      AddCommand(line, &line->app, "bootstrap",
-                 "Found a new ensemble of empty servers that have --cluster-id", Bootstrap);
+      AddCommand(line, &line->app, "bootstrap", "Found a new ensemble of empty servers", Bootstrap);
   FromVariable(added.command->add_option(
                    "--unless-backups-in", added.arguments->backups,
                    "Refuse if this folder, or REMOTE:FOLDER of rclone, has backups with that id"),

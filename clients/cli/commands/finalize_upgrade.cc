@@ -23,8 +23,7 @@ void AddFinalizeUpgrade(CommandLine* line) {
              "Declare an upgrade final, and turn on the features of the new release",
              [line] { return FinalizeUpgrade(line->globals); })
       ->footer(
-          "Servers with --hold-upgrades wait for this command. All members must run the new "
-          "release.\n"
+          "Every upgrade waits for this command. All members must run the new release.\n"
           "Afterwards, the only way back to the previous release is a backup from before.");
 }
 

@@ -148,7 +148,7 @@ void AddConfig(CommandLine* line) {
       ->type_name("FILE");
   command
       ->add_option("--zookeeper-release", options->more.release,
-                   "Its release, if that is 3.4, which has other defaults")
+                   "Its release, for its defaults, such as the AdminServer")
       ->type_name("VERSION");
   command->footer(
       "The output is a file for `pandod --config`, with the same ports. Comments at its end list "

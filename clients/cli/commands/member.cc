@@ -136,9 +136,11 @@ absl::Status MemberPromote(const Globals& globals, int64_t id) {
     if (promoted.ok()) break;
     if (connection.refusal().reason != "NO_NODE") return promoted;
     if (Connection::Clock::now() >= deadline) {
-      return absl::FailedPreconditionError(absl::StrCat(
-          "server ", id, " has not joined within --timeout; start it with --join, or see its log: ",
-          promoted.message()));
+      return absl::FailedPreconditionError(
+          absl::StrCat("server ", id,
+                       " has not joined within --timeout; run `pando member add`, start it with "
+                       "--join, or see its log: ",
+                       promoted.message()));
     }
     if (!std::exchange(told, true)) Note(absl::StrCat("waiting for server ", id, " to join"));
   }

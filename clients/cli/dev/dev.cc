@@ -43,7 +43,7 @@ constexpr milliseconds kTellEvery{10'000};
 constexpr milliseconds kStartMax{5'000};
 // How long `wipe N` waits for the server's vote.
 constexpr milliseconds kRepairMax{30'000};
-constexpr milliseconds kPromoteMax{60'000};
+constexpr milliseconds kAddMax{60'000};
 constexpr milliseconds kElectionMax{5'000};
 constexpr milliseconds kStatusMax{2'000};
 constexpr milliseconds kConsoleCallMax{5'000};
@@ -124,8 +124,10 @@ class Dev {
   absl::Status StartAndServe() {
     PANDO_RETURN_IF_ERROR(StartNetwork());
     for (int id = 1; id <= options_.servers; ++id) PANDO_RETURN_IF_ERROR(Start(id));
-    for (int id = 1; id <= options_.servers; ++id) PANDO_RETURN_IF_ERROR(WaitForServing(id));
-    PANDO_RETURN_IF_ERROR(PromoteJoined());
+    for (int id = 1; id <= options_.servers; ++id) {
+      if (id > founders_ && !signals_.Stopped()) PANDO_RETURN_IF_ERROR(AddAsVoter(id));
+      PANDO_RETURN_IF_ERROR(WaitForServing(id));
+    }
     if (signals_.Stopped()) return absl::OkStatus();
     StartConsole();
     Print(Welcome(options_, console_.get()));
@@ -182,6 +184,7 @@ class Dev {
     while (!signals_.Stopped()) {
       if (const auto ended = servers_.TakeEnded()) return EndedByItself(*ended);
       if (servers_.Serves(id)) break;
+      if (id == 1 && founders_ > 1) servers_.Bootstrap();
       if (Clock::now() - told >= kTellEvery) {
         told = Clock::now();
         Note(absl::StrCat("server ", id, " does not serve yet; still waiting", LogHint(id)));
@@ -191,20 +194,17 @@ class Dev {
     return absl::OkStatus();
   }
 
-  // Makes servers that have joined an existing ensemble voters.
-  absl::Status PromoteJoined() {
-    for (int id = founders_ + 1; id <= options_.servers && !signals_.Stopped(); ++id) {
-      Connection connection({.endpoints = DevEndpoints(options_),
-                             .timeout = kPromoteMax,
-                             .tls = DevClientTls(options_)});
-      v1::PromoteMemberRequest request;
-      request.set_id(id);
-      const auto promoted = connection.Call(CallKind::kRepeatableWrite,
-                                            &v1::ClusterService::Stub::PromoteMember, request);
-      PANDO_RETURN_IF_ERROR(base::Annotate(promoted.status(),
-                                           absl::StrCat("server ", id, " cannot be made a voter")));
-    }
-    return absl::OkStatus();
+  // This changes nothing for a server that is a voter already.
+  absl::Status AddAsVoter(int id) {
+    Connection connection(
+        {.endpoints = DevEndpoints(options_), .timeout = kAddMax, .tls = DevClientTls(options_)});
+    v1::AddMemberRequest request;
+    request.set_id(id);
+    request.mutable_addresses()->set_peer(DevAddress(DevPortsOf(options_, id).peer));
+    request.set_becomes_voter(true);
+    const auto added =
+        connection.Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::AddMember, request);
+    return base::Annotate(added.status(), absl::StrCat("server ", id, " cannot be made a voter"));
   }
 
   // Returns OK if the user has stopped it.

@@ -91,7 +91,7 @@ std::string DevLogPath(const DevOptions& options, int id) {
 }
 
 std::vector<std::string> DevArguments(const DevOptions& options, int founders, int id,
-                                      const std::vector<int>& running) {
+                                      const std::vector<int>& with_data) {
   CHECK(founders >= 1);
   const DevPorts ports = DevPortsOf(options, id);
   std::vector<std::string> arguments = {"--id",
@@ -120,12 +120,12 @@ std::vector<std::string> DevArguments(const DevOptions& options, int founders, i
     arguments.insert(arguments.end(),
                      {"--tls-client-ca", dir + "/ca.crt", "--peer-tls-ca", dir + "/ca.crt"});
   }
-  const bool rejoins = id == 1 && founders == 1 && !running.empty();
+  const bool rejoins = id == 1 && founders == 1 && !with_data.empty();
   const bool founds = id <= founders && !rejoins;
   std::vector<int> listed(static_cast<size_t>(founders));
   std::iota(listed.begin(), listed.end(), 1);
   std::vector<std::string> members;
-  for (const int member : rejoins ? running : listed) {
+  for (const int member : rejoins ? with_data : listed) {
     const std::string address = DevAddress(DevPortsOf(options, member).peer);
     members.push_back(founds ? absl::StrCat(member, "=", address) : address);
   }

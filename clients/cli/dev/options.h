@@ -43,10 +43,10 @@ std::string DevDataDir(const DevOptions& options, int id);
 std::string DevLogPath(const DevOptions& options, int id);
 
 // Returns the flags of server `id`. The first `founders` servers form the ensemble, and the others
-// join it. `running` has the servers that run already. A lone founder joins these, because its own
-// list names no server that could vouch for the ensemble after a wipe.
+// join it. `with_data` has the other servers that have a data directory. A lone founder joins
+// these, because it would otherwise found a second ensemble after a wipe.
 std::vector<std::string> DevArguments(const DevOptions& options, int founders, int id,
-                                      const std::vector<int>& running = {});
+                                      const std::vector<int>& with_data = {});
 
 // INVALID_ARGUMENT: the number of servers or a port is out of range.
 absl::Status CheckDevOptions(const DevOptions& options);

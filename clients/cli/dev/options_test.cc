@@ -38,7 +38,7 @@ TEST(DevOptions, AdditionalServersJoinTheEnsemble) {
   EXPECT_THAT(DevArguments({3, "/d", 9'000}, 1, 3), IsSupersetOf({"--join", "127.0.0.1:9001"}));
 }
 
-TEST(DevOptions, ALoneFounderJoinsTheServersThatRun) {
+TEST(DevOptions, ALoneFounderJoinsTheServersThatHaveData) {
   EXPECT_THAT(DevArguments({3, "/d", 9'000}, 1, 1, {2, 3}),
               IsSupersetOf({"--join", "127.0.0.1:9011,127.0.0.1:9021"}));
 }

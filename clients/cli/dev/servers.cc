@@ -10,6 +10,7 @@
 #include "cli/connection/connection.h"
 #include "cli/connection/health.h"
 #include "cli/ensemble/ensemble_status.h"
+#include "cli/files/files.h"
 
 namespace pando::cli {
 namespace {
@@ -31,12 +32,14 @@ ConnectionOptions OptionsForServer(const DevOptions& options, int id) {
 
 absl::Status DevServers::Start(int id) {
   CHECK(!Runs(id));
-  std::vector<int> running;
-  for (const auto& [other, child] : children_) running.push_back(other);
+  std::vector<int> with_data;
+  for (int other = 1; other <= options_.servers; ++other) {
+    if (other != id && IsPresent(DevDataDir(options_, other))) with_data.push_back(other);
+  }
   // The log of a single server goes to the terminal. Those of several would be mixed.
   const absl::StatusOr<Child> child =
       Child::Start({.binary = SiblingBinary("pandod"),
-                    .arguments = DevArguments(options_, founders_, id, running),
+                    .arguments = DevArguments(options_, founders_, id, with_data),
                     // In this shell they are a client's, but pandod has variables of these names.
                     .environment = {"PANDO_TLS_CERT=", "PANDO_TLS_KEY="},
                     .log_path = options_.servers == 1 ? "" : DevLogPath(options_, id)});
@@ -65,6 +68,14 @@ bool DevServers::ServesAsVoter(int id) const {
                                       return member.id() == id &&
                                              member.role() == v1::MEMBER_ROLE_VOTER;
                                     });
+}
+
+void DevServers::Bootstrap() const {
+  Connection connection(OptionsForServer(options_, 1));
+  connection
+      .Call(CallKind::kRepeatableWrite, &v1::ClusterService::Stub::Bootstrap,
+            v1::BootstrapRequest())
+      .IgnoreError();
 }
 
 bool DevServers::AnyEnded() {

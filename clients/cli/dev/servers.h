@@ -29,6 +29,8 @@ class DevServers {
   bool Serves(int id) const;
   // Returns true if it is ready, and is a voter in its own list of the members.
   bool ServesAsVoter(int id) const;
+  // Does what `pando bootstrap` does. It has no effect unless all founders run, and none has data.
+  void Bootstrap() const;
   // Returns a server that exited without Kill or Stop, once.
   struct Ended {
     int id;

@@ -37,8 +37,8 @@ StatesById ServersWithoutEnsemble(const Examination& examination) {
 }
 
 std::string ClusterIdSetting(const v1::ServerState& server) {
-  if (server.configured_cluster_id() != 0) return ClusterIdText(server.configured_cluster_id());
-  return server.needs_bootstrap() ? "unknown" : "none";
+  const uint64_t configured = server.configured_cluster_id();
+  return configured != 0 ? ClusterIdText(configured) : "unknown";
 }
 
 std::string AdviceOnForming(const StatesById& servers) {
@@ -117,8 +117,8 @@ std::string AdviceOnSplit(const Survey& survey) {
   return "If they are meant to be separate, correct --endpoints. Otherwise choose the ensemble "
          "that stays, and save the others with `pando snapshot save`. Stop their servers, move "
          "their data directories away, and start them with the --cluster-id of the one that stays; "
-         "those that are not its members also need --join and --join-as voter instead of "
-         "--initial-cluster.";
+         "those that are not its members also need `pando member add --voter`, and --join instead "
+         "of --initial-cluster.";
 }
 
 // Returns nullopt if the servers belong to one ensemble, and none has stopped for another.

@@ -197,7 +197,8 @@ std::optional<Finding> JudgeMajority(const Examination& examination) {
                    {},
                    voters == 1 ? "the ensemble has one voter: if it fails, writes fail"
                                : "the ensemble has two voters: if either fails, writes fail",
-                   "For production, have three: start servers with --join and --join-as voter."};
+                   "For production, have three: run `pando member add --voter` for each new "
+                   "server, and start it with --join."};
   }
   if (voters % 2 == 0 && awaiting_vote == 0) {
     return Finding{Severity::kNote,
@@ -270,7 +271,12 @@ Findings CheckVersions(const Examination& examination) {
   for (const MemberState& member : examination.members) {
     if (!member.version.empty()) binaries[member.version].push_back(member.id);
     if (member.machine_version == 0) continue;
-    machines[absl::StrCat("version ", member.machine_version)].push_back(member.id);
+    // While an upgrade is held, only the server itself shows the newer version that it supports.
+    int64_t supported = member.machine_version;
+    for (const ServerState& server : examination.servers) {
+      if (server.says.id == member.id) supported = server.says.machine_version_max;
+    }
+    machines[absl::StrCat("version ", supported)].push_back(member.id);
   }
   if (binaries.size() <= 1 && machines.size() <= 1) return {};
   return {{Severity::kWarning,
@@ -285,18 +291,13 @@ Findings CheckVersions(const Examination& examination) {
 
 // Reports an upgrade that is complete but not final. CheckVersions reports an incomplete one.
 Findings CheckUpgrade(const Examination& examination) {
-  bool is_held = false;
   int64_t current = 0;
   int64_t supported = kDiagnosticsNumberMax;
   for (const ServerState& server : examination.servers) {
-    const auto hold = server.says.settings.find("hold-upgrades");
-    is_held = is_held || (hold != server.says.settings.end() && hold->second == "on");
     current = std::max(current, server.says.machine_version);
     supported = std::min(supported, server.says.machine_version_max);
   }
-  if (!is_held || current == 0 || current >= supported || !CheckVersions(examination).empty()) {
-    return {};
-  }
+  if (current == 0 || current >= supported || !CheckVersions(examination).empty()) return {};
   return {{Severity::kNote,
            "upgrade-not-final",
            {},

@@ -45,8 +45,9 @@ void TrustFolder(const EnsembleFolder& folder, Settings* settings) {
     optional.insert("client");
     if (all["http-tls"] != "off") optional.insert("http");
   }
-  if (all["listen-zookeeper-tls"].empty() && all["listen-zookeeper"] != "none")
-    optional.insert("zookeeper");
+  const bool has_plain_port = all["listen-zookeeper"].empty() ? optional.contains("client")
+                                                              : all["listen-zookeeper"] != "none";
+  if (all["listen-zookeeper-tls"].empty() && has_plain_port) optional.insert("zookeeper");
   if (all["peer-tls-cert"].empty()) {
     UseOwnKey("peer-", settings);
     if (folder.hosts.size() > 1) optional.insert("peer");

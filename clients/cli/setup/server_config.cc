@@ -58,8 +58,7 @@ Settings FirstSettings(const Layout& layout, int64_t base_port) {
                        {"http-tls-client-ca", In(kInstalledFolder, kCaFile)},
                        {"peer-names", "*." + layout.PeerDomain()},
                        {"audit-log", "-"},
-                       {"closed-root", "on"},
-                       {"hold-upgrades", "on"}};
+                       {"closed-root", "on"}};
   for (const char* name : {"listen-client", "listen-peer", "listen-http", "listen-zookeeper-tls"}) {
     settings[name] = absl::StrCat("0.0.0.0:", base_port++);
   }

@@ -4,7 +4,7 @@
 # so does any server whose volume is empty while the ensemble exists. pandod ignores both options once it is a member.
 id=${POD_NAME##*-}
 
-# Without this variable, servers on empty volumes would found an ensemble by themselves.
+# --closed-root needs this variable, even if the release has no id.
 export PANDO_CLUSTER_ID="${PANDO_CLUSTER_ID:-unknown}"
 
 # Older versions of the chart put this mark on the data of a server that was removed from the ensemble.
@@ -19,4 +19,16 @@ plan=$(pando --endpoints "$CLIENT_SERVICE" --timeout 2s member plan-start "$id" 
   --initial-count "$INITIAL_REPLICAS" --address-pattern "$POD_PREFIX{}.$POD_DOMAIN:7400" --known-host "$KNOWN_HOST") ||
   [ -e "$PANDO_DATA_DIR/identity" ]
 if [ "$plan" = form ]; then exec pandod --id "$id" --initial-cluster "$INITIAL_CLUSTER" "$@"; fi
+
+# A server without a peer's certificate must be added by an administrator. The resize job does that, but not at the
+# installation, and not after `kubectl scale`. Only a server without data names this step, so a removed one stays out.
+add_if_waiting() {
+  # The braces keep Kubernetes from taking the two dollar signs for one.
+  while sleep 2 && kill -0 "${$}" && ! why=$(pando --timeout 2s health 2>&1); do
+    case $why in
+      *"member add"*) pando --endpoints "$CLIENT_SERVICE" member add "$id" "$PANDO_ADVERTISE_PEER" --voter >/dev/null || true ;;
+    esac
+  done
+}
+if [ -z "${PANDO_PEER_TLS_CERT:-}" ]; then add_if_waiting & fi
 exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"

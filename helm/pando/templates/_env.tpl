@@ -67,12 +67,6 @@ overrides the chart. */}}
       key: cluster-id
       optional: true
 {{- end }}
-- name: PANDO_HOLD_UPGRADES
-  valueFrom:
-    configMapKeyRef:
-      name: {{ include "pando.fullname" . }}-upgrades
-      key: hold-upgrades
-      optional: true
 {{- include "pando.dnsEnv" . | nindent 0 }}
 - name: CLIENT_SERVICE
   value: {{ include "pando.clientHost" . }}:{{ include "pando.clientServicePort" . }}

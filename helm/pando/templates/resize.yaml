@@ -49,7 +49,7 @@ spec:
               value: >-
                 Check that join.servers has the peer ports of the ensemble, that its servers and these can reach each other
                 (join.from), that both or neither use TLS between servers (tls.enabled is {{ $.Values.tls.enabled }}), and that
-                the ids from join.firstId on are free.
+                the ids from join.firstId on are free. Without TLS, an administrator must run `pando member add` for each pod.
             {{- end }}
             {{- include "pando.dnsEnv" $ | nindent 12 }}
             # Only the servers that stay: a server that removes itself may stop before it responds.

@@ -174,6 +174,8 @@ struct PeerHello {
   model::Member self;
   // This is null if the caller belongs to no ensemble.
   std::shared_ptr<const model::EnsembleSummary> ensemble = nullptr;
+  // The called server's port sets this if it has verified a peer's certificate. It is not sent.
+  bool has_certificate = false;
   friend bool operator==(const PeerHello&, const PeerHello&) = default;
 };
 

@@ -4,6 +4,7 @@
 #include "base/host_name.h"
 #include "lifecycle/formation.h"
 #include "model/lineage.h"
+#include "model/mutant.h"
 
 namespace pando::lifecycle {
 namespace {
@@ -26,7 +27,7 @@ bool MayHaveOurLog(const ServerView& self, const io::PeerHello& hello) {
   return hello.cluster || hello.origin == 0 || hello.origin == self.origin.of_restore();
 }
 
-Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Caller& caller) {
+Verdict JudgeEnsemble(const ServerView& self, const KnownEnsembles& known, const Caller& caller) {
   const io::PeerHello& hello = caller.hello;
   if (self.cluster && hello.cluster == self.cluster) {
     if (!IsFoundedAgain(self, hello.origin, self.IsMember(hello))) return {};
@@ -34,14 +35,14 @@ Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Call
             .detail = absl::StrCat("servers ", hello.id.value(), " and ", self.flags.id.value(),
                                    " belong to two ensembles that were founded with the same id")};
   }
-  if (hello.cluster && (self.cluster || !guesses.Accepts(self, hello))) {
-    const model::ClusterId known = self.cluster ? self.cluster : self.flags.cluster;
+  if (hello.cluster && (self.cluster || !known.Accepts(self, hello))) {
+    const model::ClusterId own = self.cluster ? self.cluster : self.flags.cluster;
     return {.kind = Kind::kOtherEnsemble,
             .detail = absl::StrCat(
                 "server ", hello.id.value(), " belongs to cluster ",
                 model::ClusterIdText(hello.cluster),
-                known ? ", and this is cluster " + model::ClusterIdText(known)
-                      : ", for which no server of this one's --initial-cluster or --join vouches")};
+                own ? ", and this is cluster " + model::ClusterIdText(own)
+                    : ", for which no server of this one's --initial-cluster or --join vouches")};
   }
   // Until a restored ensemble has a cluster id, its servers recognise each other by their backup.
   if (self.origin.is_restored && !self.cluster && hello.origin != self.origin.number) {
@@ -56,14 +57,19 @@ Verdict JudgeEnsemble(const ServerView& self, const Guesses& guesses, const Call
 
 // Only a leader refuses a server because of the membership, since a follower's may be outdated. But
 // no server lets another one replace a connected member, whose messages would then be ignored.
-Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller) {
-  if (Verdict verdict = JudgeEnsemble(self, guesses, caller); verdict.kind != Kind::kAccepted) {
+Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Caller& caller) {
+  if (Verdict verdict = JudgeEnsemble(self, known, caller); verdict.kind != Kind::kAccepted) {
     return verdict;
   }
   const io::PeerHello& hello = caller.hello;
   const uint64_t id = hello.id.value();
   const model::Member* member = self.members.Find(hello.id);
-  if (self.leads && member == nullptr && !AsksToJoin(self, caller)) {
+  if (self.leads && member == nullptr && !MayJoin(self, caller)) {
+    if (hello.joins) {
+      return Refused(io::Refusal::kNotAMember, "server ", id,
+                     " has no peer's certificate, so an administrator must run `pando member add ",
+                     id, " ", hello.self.peer_address, hello.wants_vote ? " --voter`" : "`");
+    }
     return Refused(io::Refusal::kNotAMember, "server ", id, " is not a member of the ensemble ",
                    ListText(self.members));
   }
@@ -105,8 +111,11 @@ bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member)
          origin != self.origin.number;
 }
 
-bool AsksToJoin(const ServerView& self, const Caller& caller) {
-  return caller.hello.joins || (caller.is_invited && MayHaveOurLog(self, caller.hello));
+bool MayJoin(const ServerView& self, const Caller& caller) {
+  const io::PeerHello& hello = caller.hello;
+  if (caller.is_invited) return hello.joins || MayHaveOurLog(self, hello);
+  const bool is_configured = self.flags.configured_members.Find(hello.id) != nullptr;
+  return hello.joins && (hello.has_certificate || is_configured || Is(model::Mutant::kAnyoneJoins));
 }
 
 std::string WhyNoReplacement(const ServerView& self, const Caller& caller) {

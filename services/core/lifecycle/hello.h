@@ -6,7 +6,7 @@
 #include <string>
 
 #include "io/peers.h"
-#include "lifecycle/legacy/guesses.h"
+#include "lifecycle/known_ensembles.h"
 #include "lifecycle/server_view.h"
 
 namespace pando::lifecycle {
@@ -19,7 +19,7 @@ struct Caller {
   bool connected_is_silent = false;
   // The highest start count that Raft has seen of this member. Only a leader knows it.
   model::StartCount newest_start = {};
-  bool is_invited = false;  // An operator has just asked to add the caller back to the ensemble.
+  bool is_invited = false;  // An operator has just asked to promote the caller.
 };
 
 struct Verdict {
@@ -36,14 +36,15 @@ struct Verdict {
   std::string detail = {};
 };
 
-Verdict JudgeHello(const ServerView& self, const Guesses& guesses, const Caller& caller);
+Verdict JudgeHello(const ServerView& self, const KnownEnsembles& known, const Caller& caller);
 
 // Returns true if data that has this server's cluster id and the given `origin` belongs to a
 // different ensemble, which was founded with the same id. `shares_member` is true if some data
 // directory is a member of both.
 bool IsFoundedAgain(const ServerView& self, uint64_t origin, bool shares_member);
-// Returns true if the caller asks to become a member, or was invited and can become one.
-bool AsksToJoin(const ServerView& self, const Caller& caller);
+// Returns true if the caller may become a member: it asks to, and has a peer's certificate or a
+// line in zoo.cfg, or else an administrator has invited it.
+bool MayJoin(const ServerView& self, const Caller& caller);
 // Returns why the caller cannot replace the member with its id, or "" if it may.
 std::string WhyNoReplacement(const ServerView& self, const Caller& caller);
 

@@ -45,7 +45,7 @@ model::Membership FirstMembership(const Flags& flags, const StoredFacts& stored,
   if (!stored.members.members.empty()) return stored.members;
   if (stored.formation && stored.formation->complete) return stored.formation->members;
   if (flags.initial_membership.members.size() != 1 || MissesSetAsideData(flags, stored)) return {};
-  const bool leads_at_once = stored.vote == flags.id || FoundsWithoutListening(flags, has_peers);
+  const bool leads_at_once = stored.vote == flags.id || (!flags.needs_bootstrap && !has_peers);
   return leads_at_once ? flags.initial_membership : model::Membership();
 }
 
@@ -120,21 +120,18 @@ bool Lifecycle::was_bootstrapped() const {
   return founder() != nullptr && founder()->was_bootstrapped;
 }
 
-std::string Lifecycle::DescribeWait(const ServerView& self, const Guesses& guesses,
-                                    base::Instant now) const {
+std::string Lifecycle::DescribeWait(const ServerView& self, base::Instant now) const {
   if (has_lost_data()) {
     return "this server has lost its data, and waits to get it back from a leader: that takes a "
            "majority of the voters with their data intact";
   }
   if (forming() == nullptr) {
-    if (self.flags.join_addresses.empty() || self.cluster || guesses.claimed_by()) return "";
+    if (self.flags.join_addresses.empty() || self.cluster) return "";
     return "this server has no data, and waits for a server of its --join to add it to their "
-           "ensemble. Check that those servers run and have a leader";
+           "ensemble. Check that those servers run and have a leader. Unless this server has a "
+           "peer's certificate, an administrator must run `pando member add` for it";
   }
-  if (MayForm(now)) {
-    const bool is_held_by_claim = guesses.IsClaimed(self.flags) && forming()->Missing().empty();
-    return is_held_by_claim ? "this server founds no ensemble" : forming()->DescribeMissing();
-  }
+  if (MayForm(now)) return forming()->DescribeMissing();
   if (phase() == Phase::kRestored) {
     return "this server was restored from a backup of several servers, but its flags name no "
            "other. "

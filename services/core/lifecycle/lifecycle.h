@@ -16,7 +16,6 @@
 
 #include "base/time.h"
 #include "lifecycle/formation.h"
-#include "lifecycle/legacy/guesses.h"
 #include "lifecycle/server_view.h"
 #include "model/formation.h"
 #include "model/phase.h"
@@ -75,7 +74,7 @@ class Lifecycle {
   bool was_bootstrapped() const;
 
   // Returns what a server without a leader waits for, or "" if its phase is not the reason.
-  std::string DescribeWait(const ServerView& self, const Guesses& guesses, base::Instant now) const;
+  std::string DescribeWait(const ServerView& self, base::Instant now) const;
 
  private:
   struct Founder {

@@ -23,13 +23,17 @@ struct Flags {
   // joins an existing ensemble.
   model::Membership initial_membership;
   // If set, this server takes part in forming a new ensemble only on an operator's command
-  // (replica/members/bootstrap.h), or with the data of a restore.
+  // (replica/members/bootstrap.h), or with the data of a restore. It is set for all servers but two
+  // kinds: a lone one that no other machine can call, and the founders that a takeover has chosen.
   bool needs_bootstrap = false;
   // If set, this server belongs only to this ensemble, or to one that has replaced it
   // (model::IsOrReplaces). REQUIRES: `needs_bootstrap`.
   model::ClusterId cluster;
   // The servers that are asked to add this one while it belongs to no ensemble.
   std::vector<std::string> join_addresses;
+  // The servers of the zoo.cfg that this server has taken over. An administrator has written their
+  // lines, so each may join at the address in its line.
+  model::Membership configured_members;
   // If this server joins an ensemble, it becomes a voter once it has caught up.
   bool joins_as_voter = false;
   // If this server has lost its data, it replaces the member with its id. As a leader, it lets

@@ -113,7 +113,7 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
           std::move(recovered->machine), sink, recovered->oldest_change, options.watch_no_leader,
           recovered->kept.get())),
       life({options, stored, !raft.membership().members.empty()}),
-      guesses({stored.set_aside.value_or(model::ClusterId()), recovered->claimed_by}),
+      known_ensembles(lifecycle::KnownEnsembles(stored.set_aside.value_or(model::ClusterId()))),
       lineage(OwnLineage(std::move(recovered->lineage), state.cluster())),
       is_unfinished(recovered->unfinished.has_value()),
       lanes(options.lane_unread_bytes_max, adapters.memory),
@@ -177,7 +177,7 @@ std::string Context::DescribeNotServing() const {
            "the command has ended, the server soon goes back to its old data";
   }
   if (raft.leader()) return serving->reason();
-  std::string text = life->DescribeWait(view(), *guesses, now_);
+  std::string text = life->DescribeWait(view(), now_);
   const bool is_explained = life->has_lost_data() || life->forming() != nullptr;
   if (!is_explained && !founded_again->empty()) {
     text = absl::StrCat(
@@ -193,7 +193,8 @@ std::string Context::DescribeNotServing() const {
         "its data directory, which may lose that write";
   }
   if (text.empty()) text = serving->reason();
-  if (guesses->claimed_by() && !state.cluster()) text += "; " + guesses->DescribeClaim(options);
+  if (known_ensembles->refused() && !state.cluster())
+    text += "; " + known_ensembles->DescribeRefused(options);
   return text;
 }
 

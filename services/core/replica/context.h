@@ -22,7 +22,7 @@
 #include "base/time.h"
 #include "io/peers.h"
 #include "io/shared_namespaces.h"
-#include "lifecycle/legacy/guesses.h"
+#include "lifecycle/known_ensembles.h"
 #include "lifecycle/lifecycle.h"
 #include "model/ids.h"
 #include "model/membership.h"
@@ -153,7 +153,7 @@ class Context {
   AppliedState state;
   EnsembleTime ensemble_time;
   Owned<lifecycle::Lifecycle, Founding> life;
-  Owned<lifecycle::Guesses, PeerDirectory> guesses;
+  Owned<lifecycle::KnownEnsembles, PeerDirectory> known_ensembles;
   // The members whose last call came from another ensemble with this cluster id.
   Owned<absl::btree_set<model::ServerId>, PeerDirectory> founded_again;
   Owned<model::Lineage, Rivals> lineage;

@@ -65,9 +65,6 @@ struct Observer {
   std::function<void(const std::vector<io::PeerPosition>&)> on_peer_positions;
   // This server's state is wrong, so its data must never be used again. Called before on_exit.
   std::function<void(const std::string& why)> on_wrong_state;
-  // This server's flags name no other server, and an ensemble has called it as a member. The driver
-  // must keep that ensemble's id for Recovered::claimed_by.
-  std::function<void(model::ClusterId)> on_claimed;
   // The driver must store the lineage and sync it, and pass it as Recovered::lineage at the next
   // start. Storing it also finishes a successor. This callback may block, because it is called at
   // most twice in the life of a data directory.

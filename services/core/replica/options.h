@@ -45,6 +45,8 @@ struct Options : lifecycle::Flags {
   // This server publishes this address for ZooKeeper clients in place of the one in `self`, if
   // another member has one in /zookeeper/config. It may be empty.
   std::string zookeeper_address_if_others_publish;
+  // If this is false, no other server could reach this one, so it adds no members.
+  bool has_peer_port = true;
   // If this server is the first leader of a new ensemble, only the superuser can change its root.
   bool founds_closed_root = false;
   // Raft's timing and limits. The server id and the storage id in it are replaced by those above.
@@ -93,8 +95,6 @@ struct Recovered {
   std::optional<model::ClusterId> set_aside = std::nullopt;
   // The ensemble that was reported to Observer::on_cluster for this directory, if any.
   model::ClusterId cluster = {};
-  // The ensemble that was last reported to Observer::on_claimed for this directory, if any.
-  model::ClusterId claimed_by = {};
   // If this server has restarted for a restore or a recovery, and that has failed, this is the
   // reason.
   std::string succession_error = {};

@@ -437,8 +437,7 @@ base::Instant Replica::NextDeadline() const {
   if (ctx_.IsLeader()) next = std::min(next, leadership_->NextDeadline());
   next = std::min({next, bootstrap_.next_deadline(), successions_.next_deadline()});
   if (ctx_.adapters.peers == nullptr) return next;
-  next = std::min(
-      {next, peers_.next_deadline(), founding_.next_deadline(), sessions_.next_deadline()});
+  next = std::min({next, peers_.next_deadline(), sessions_.next_deadline()});
   // This Flush may have left something that is due at once.
   return std::max(next, ctx_.now() + std::chrono::milliseconds(1));
 }

@@ -63,7 +63,7 @@ class Snapshots {
   };
   absl::btree_map<model::ServerId, Pin> pins_;
   // The newest received snapshot. It waits here until somebody vouches for its ensemble
-  // (lifecycle/legacy/guesses.h).
+  // (lifecycle/known_ensembles.h).
   std::optional<io::SnapshotReceived> waiting_;
   // The received snapshot that is being installed, if any.
   std::optional<io::SnapshotReceived> installing_;

@@ -32,6 +32,8 @@ enum class Mutant : uint8_t {
   kUnverifiedCommitted,
   kOldAppendCuts,
   kTwoChangesAtOnce,
+  // Joining.
+  kAnyoneJoins,
   // Repair.
   kNeededDamageSkipped,
   kReplacementKeepsVote,

@@ -283,6 +283,7 @@ void Connection::OnHello(rpc::CallId id, Call* call, std::string_view message) {
   if (const absl::Status named = CheckCertificate(greeting.hello); !named.ok()) {
     return Refuse(id, Refusals::Reason::kWrongName, named);
   }
+  greeting.hello.has_certificate = shared_->options.tls != nullptr && !is_plaintext_;
   greeting.hello.ensemble = codec::DecodeEnsembleSummary(request.ensemble());
   const Callers::Caller caller = {greeting.hello.id, greeting.hello.storage};
   const io::ChannelId number = call->number;

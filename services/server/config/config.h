@@ -111,8 +111,7 @@ struct Config {
   std::optional<bool> advertises_zookeeper;
   // Sorted by id, including this server. Empty if it joins an ensemble.
   std::vector<InitialMember> initial_cluster;
-  std::vector<Address> join;    // peer addresses of the ensemble to join
-  bool holds_upgrades = false;  // see replica/members/upgrade_hold.h
+  std::vector<Address> join;  // peer addresses of the ensemble to join
   // For the client port and zookeeper_tls. Without a certificate, they do not use TLS.
   tls::Files client_tls;
   tls::Files peer_tls;  // all three files, or none

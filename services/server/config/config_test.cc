@@ -148,6 +148,16 @@ TEST(Config, OnlyASingleServerDoesWithoutAPeerPort) {
   EXPECT_THAT(Refusal({"--listen-peer", "none", "--join", "a:1"}), HasSubstr("single server"));
 }
 
+TEST(Config, ThePlainZooKeeperPortIsClosedBesideTlsUnlessItIsAskedFor) {
+  const auto listens = [](std::vector<const char*> words) {
+    words.insert(words.end(), {"--tls-cert=a.crt", "--tls-key=a.key"});
+    return Serve(std::move(words)).ports.listens_to_zookeeper;
+  };
+  EXPECT_FALSE(listens({}));
+  EXPECT_TRUE(listens({"--listen-zookeeper=127.0.0.1:7403"}));
+  EXPECT_TRUE(listens({"--tls-optional=zookeeper"}));
+}
+
 TEST(Config, FlagsOverrideTheSettingsOfZooKeeper) {
   const TextFile file(
       "dataDir=/zk\ndataLogDir=/log\nclientPort=2181\ntickTime=2000\n"
@@ -225,7 +235,8 @@ TEST(Config, ErrorsNameFlagAndExpectedValue) {
       {{"--id", "one"}, "--id 'one': expected a whole number"},
       {{"--listen-client", "7400"}, "--listen-client '7400': expected HOST:PORT"},
       {{"--listen-http", "127.0.0.1:7400"}, "--listen-client and --listen-http are both"},
-      {{"--listen-zookeeper-tls", "127.0.0.1:7403", "--tls-cert", "c", "--tls-key", "k"},
+      {{"--listen-zookeeper=127.0.0.1:7403", "--listen-zookeeper-tls", "127.0.0.1:7403",
+        "--tls-cert", "c", "--tls-key", "k"},
        "--listen-zookeeper and --listen-zookeeper-tls are both"},
       {{"--advertise-client", "0.0.0.0:7400"}, "must be a reachable address"},
       {{"--initial-cluster", "127.0.0.1:7401"}, "expected ID=HOST:PORT"},

@@ -54,7 +54,7 @@ absl::Status CheckZooKeeperFlags(ParsedFlags* parsed);
 // Checks the flags for clients. If everyone is an administrator, it also sets the number of
 // connections that are reserved for administrators to zero.
 absl::Status CheckClientFlags(ParsedFlags* parsed);
-// Fills in the advertised addresses and the initial members.
+// Fills in the advertised addresses and the initial members, and whether these need a bootstrap.
 absl::Status CompleteMemberFlags(ParsedFlags* parsed);
 // Warns of settings that are valid, but have no effect or are unlikely to be meant.
 void WarnOfLikelyMistakes(ParsedFlags* parsed);

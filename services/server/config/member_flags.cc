@@ -74,6 +74,15 @@ absl::Status SetJoinAsVoter(std::string_view text, bool* to) {
                                   : InvalidValue(text, "must be learner or voter");
 }
 
+absl::Status CheckHoldsUpgrades(std::string_view text) {
+  bool holds = false;
+  PANDO_RETURN_IF_ERROR(BindSwitch(&holds).set(text));
+  if (holds) return absl::OkStatus();
+  return InvalidValue(text,
+                      "upgrades are always held: remove this setting, and run `pando "
+                      "finalize-upgrade` after each upgrade");
+}
+
 absl::Status SetClusterId(std::string_view text, replica::Options* to) {
   to->needs_bootstrap = true;
   if (text == "unknown") return absl::OkStatus();
@@ -137,6 +146,12 @@ absl::Status SetJoin(std::string_view text, std::vector<Address>* to) {
 Address DefaultAdvertiseAddress(const Address& listen, const std::string& host_name) {
   if (!listen.is_wildcard()) return listen;
   return {host_name.empty() ? "localhost" : host_name, listen.port};
+}
+
+// Returns true if clients must use TLS, so that a port without it would be a way around that.
+bool RequiresTlsOfClients(const Config& config) {
+  return !config.client_tls.certificate.empty() && !config.tls_optional.client &&
+         !config.tls_optional.zookeeper;
 }
 
 absl::Status CompletePorts(Config& config) {
@@ -208,6 +223,13 @@ absl::Status CompleteCluster(ParsedFlags* parsed) {
   return absl::OkStatus();
 }
 
+// An empty directory may be a volume that is not mounted. So a server founds an ensemble without a
+// command only if it lists no other server, and no other machine can have joined it.
+bool MayHavePeers(const Config& config) {
+  return config.initial_cluster.size() != 1 ||
+         (config.ports.listens_to_peers && !IsLoopback(config.ports.peer.listen.host));
+}
+
 }  // namespace
 
 std::vector<Flag> MemberFlags(Config& config) {
@@ -236,7 +258,8 @@ std::vector<Flag> MemberFlags(Config& config) {
       {"listen-zookeeper", "HOST:PORT",
        BindClosablePort("127.0.0.1:7403", &config.ports.zookeeper,
                         &config.ports.listens_to_zookeeper),
-       "Address for ZooKeeper clients without TLS, or none"},
+       "Address for ZooKeeper clients without TLS, or none. If clients must use TLS, this port is "
+       "closed unless the flag is given"},
       {"listen-zookeeper-tls", "HOST:PORT", BindOptionalPort(&config.ports.zookeeper_tls),
        "Address for ZooKeeper clients with TLS, which uses --tls-cert and --tls-client-ca. "
        "Disabled by default"},
@@ -256,15 +279,15 @@ std::vector<Flag> MemberFlags(Config& config) {
        "these addresses, and before 5.6 drops its chroot"},
       {"cluster-id", "ID", BindClusterId(&config.replica),
        "Id of this server's ensemble, in hexadecimal. The server then follows no other ensemble, "
-       "and founds one only through `pando bootstrap`. With the value unknown, that command "
-       "chooses the id"},
+       "and even a single one founds it only through `pando bootstrap`. With the value unknown, "
+       "that command chooses the id"},
       {"initial-cluster", "ID=HOST:PORT,...", Bind(&config.initial_cluster, SetInitialCluster),
-       "Peer addresses of the servers that form a new ensemble (default: only this server). It "
-       "does not change the members later, but keep it: a server that has lost its data asks "
-       "these"},
+       "Peer addresses of the servers that `pando bootstrap` makes a new ensemble (default: only "
+       "this server). It does not change the members later, but keep it: a server that has lost "
+       "its data asks these"},
       {"join", "HOST:PORT,...", Bind(&config.join, SetJoin),
        "Peer addresses of an existing ensemble to join as a learner, instead of --initial-cluster. "
-       "Ignored once this server is a member"},
+       "Needs --peer-tls-cert, or else `pando member add`. Ignored once this server is a member"},
       {"join-as", "ROLE",
        WithDefault(config.replica.joins_as_voter ? "voter" : "learner",
                    Bind(&config.replica.joins_as_voter, SetJoinAsVoter)),
@@ -272,15 +295,18 @@ std::vector<Flag> MemberFlags(Config& config) {
       {"self-repair", "SWITCH", BindSwitch(&config.replica.self_repair),
        "Rebuild a lost or damaged data directory from its own files or from the other servers, and "
        "take this member's place again"},
-      {"hold-upgrades", "SWITCH", BindSwitch(&config.holds_upgrades),
-       "Keep the way back to the previous release open after an upgrade, and its new features off, "
-       "until `pando finalize-upgrade`. One member with this flag holds all"},
+      // Configuration files of earlier releases have this setting. --help does not list it.
+      {"hold-upgrades", "SWITCH", Binding{CheckHoldsUpgrades}, nullptr},
   };
 }
 
 absl::Status CompleteMemberFlags(ParsedFlags* parsed) {
+  if (!parsed->given.contains("listen-zookeeper") && RequiresTlsOfClients(parsed->config))
+    parsed->config.ports.listens_to_zookeeper = false;
   PANDO_RETURN_IF_ERROR(CompletePorts(parsed->config));
-  return CompleteCluster(parsed);
+  PANDO_RETURN_IF_ERROR(CompleteCluster(parsed));
+  if (MayHavePeers(parsed->config)) parsed->config.replica.needs_bootstrap = true;
+  return absl::OkStatus();
 }
 
 }  // namespace pando::server

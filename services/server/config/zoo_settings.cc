@@ -44,8 +44,6 @@ absl::StatusOr<migration::Configuration> ConvertZooCfg(const Settings& given,
                            .host = advertised.ok() ? advertised->host : here.host_name,
                            .jaas_file = given.Of("sasl-users"),
                            .release = given.Of("zookeeper-release"),
-                           .has_plain_port = !given.Of("listen-zookeeper").empty() &&
-                                             given.Of("listen-zookeeper") != "none",
                            .is_manual = false});
 }
 
@@ -111,7 +109,8 @@ std::vector<Flag> MoveFlags() {
        "Settings of ZooKeeper that may be lost in the move. Any other that is not carried, and "
        "that clients or monitors can notice, stops it"},
       {"zookeeper-release", "VERSION", Binding{CheckOnlyText},
-       "Release of the ZooKeeper that is replaced, for its defaults. Needed only for 3.4"},
+       "Release of the ZooKeeper that is replaced, for its defaults: 3.4 answers more words, and "
+       "3.5 to 3.9 have an AdminServer"},
   };
 }
 

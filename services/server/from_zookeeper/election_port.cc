@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "base/log.h"
 #include "migration/source.h"
 #include "peer/member_names.h"
 #include "posix/clock.h"
@@ -13,6 +14,16 @@
 #include "tls/certificate.h"
 
 namespace pando::server {
+namespace {
+
+constexpr absl::Duration kMembersPollInterval = absl::Milliseconds(200);
+
+// Returns true if a member is not connected, or if zoo.cfg has more servers than the ensemble.
+bool MissesServer(const model::ServerStatus& status, const migration::ReplacedServer& replaced) {
+  return status.members_reachable != status.members || status.members < replaced.servers.size();
+}
+
+}  // namespace
 
 absl::Status ElectionPort::LoadTls() {
   if (config_.peer_tls.certificate.empty()) return absl::OkStatus();
@@ -24,15 +35,18 @@ absl::Status ElectionPort::LoadTls() {
 }
 
 absl::Status ElectionPort::Open() {
-  const std::optional<Address>& address = config_.replaced->listen_election;
-  if (!address) return absl::OkStatus();
+  if (!config_.replaced->listen_election) return absl::OkStatus();
   PANDO_RETURN_IF_ERROR(LoadTls());
+  return Listen();
+}
+
+absl::Status ElectionPort::Listen() {
   const auto answer = [this](std::string_view input, X509* certificate, const auto& reply) {
     if (input.size() < takeover::kRequestBytes) return false;
     reply(Answer(input.substr(0, takeover::kRequestBytes), certificate));
     return true;
   };
-  auto responder = net::Responder::Start({.address = address->ToString(),
+  auto responder = net::Responder::Start({.address = config_.replaced->listen_election->ToString(),
                                           .name = "takeover",
                                           .now = posix::Now,
                                           .tls = tls().source,
@@ -41,6 +55,27 @@ absl::Status ElectionPort::Open() {
   if (!responder.ok()) return responder.status();
   responder_ = *std::move(responder);
   return absl::OkStatus();
+}
+
+std::unique_ptr<posix::Thread> ElectionPort::FollowMembers(
+    std::function<model::ServerStatus()> status, const absl::Notification* stop) {
+  if (responder_ == nullptr) return nullptr;
+  return std::make_unique<posix::Thread>("pando-election", [this, status = std::move(status),
+                                                            stop] {
+    absl::Status opened;
+    while (!stop->WaitForNotificationWithTimeout(kMembersPollInterval)) {
+      const bool is_needed = MissesServer(status(), *config_.replaced);
+      if (!is_needed && responder_ != nullptr) {
+        responder_.reset();
+        dirs_.DeleteBackupsExcept(/*key=*/0);
+      } else if (is_needed && responder_ == nullptr) {
+        const absl::Status before = std::exchange(opened, Listen());
+        if (opened.ok() || opened == before) continue;
+        base::Log(base::Severity::kWarning, "cannot open the election port for a missing server",
+                  {{"error", static_cast<std::string>(opened.message())}});
+      }
+    }
+  });
 }
 
 void ElectionPort::Publish(const takeover::Report& report) {

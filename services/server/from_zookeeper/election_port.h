@@ -1,25 +1,30 @@
 // ElectionPort gives this server's report and backup to the other servers of a takeover. It listens
-// on the port that ZooKeeper used for its elections, with the same TLS as the peer port. It stays
-// open while the server runs, for the ZooKeepers that are replaced later.
+// on the port that ZooKeeper used for its elections, with the same TLS as the peer port. After the
+// takeover, it is open only while a server is missing: that may be a ZooKeeper that has yet to be
+// replaced, or a server without data, which learns here that the takeover is done.
 //
-// Takeover owns it, and a thread named pando-takeover answers the calls. Once it is open, it is
-// thread-safe.
+// Takeover owns it, and a thread named pando-takeover answers the calls. Once it is open, Publish
+// and the functions below it are thread-safe.
 //
 // Invariant: a backup is given only to a caller that names a configured member, and, with TLS, has
 // a certificate that the peer port would accept for that member.
 #ifndef PANDO_FROM_ZOOKEEPER_ELECTION_PORT_H_
 #define PANDO_FROM_ZOOKEEPER_ELECTION_PORT_H_
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string_view>
 
+#include "absl/synchronization/notification.h"
 #include "base/mutex.h"
 #include "base/status.h"
 #include "config/config.h"
 #include "from_zookeeper/zookeeper_dirs.h"
+#include "model/server_status.h"
 #include "net/responder.h"
+#include "posix/thread.h"
 #include "takeover/agreement.h"
 #include "takeover/voters.h"
 #include "tls/watcher.h"
@@ -36,6 +41,12 @@ class ElectionPort {
   absl::Status Open();
   // A rehearsal calls this instead of Open. It loads the certificates, and opens no port.
   absl::Status LoadTls();
+  // Starts a thread that keeps the port closed while all servers are connected members, and opens
+  // it while they are not. The first closing also deletes the backup, which nobody needs any more.
+  // `status` returns the server's status, and is called until `stop` is notified. Returns null for
+  // a server without this port. REQUIRES: Open has succeeded.
+  std::unique_ptr<posix::Thread> FollowMembers(std::function<model::ServerStatus()> status,
+                                               const absl::Notification* stop);
   // Sets the report that callers get from now on.
   void Publish(const takeover::Report& report) PANDO_EXCLUDES(mutex_);
   // Returns the members that have called this port since the previous TakeCallers.
@@ -47,6 +58,7 @@ class ElectionPort {
   absl::Status CheckAcceptedBy(const takeover::Report& other) const;
 
  private:
+  absl::Status Listen();
   absl::Status CheckCertificate(X509* certificate, const model::Member& member) const;
   net::Responder::Response Answer(std::string_view bytes, X509* certificate) PANDO_EXCLUDES(mutex_);
 

@@ -17,6 +17,7 @@
 #include "migration/data_tree.h"
 #include "model/machine_version.h"
 #include "posix/clock.h"
+#include "posix/posix_disk.h"
 #include "posix/random.h"
 #include "process/service_manager.h"
 #include "process/signals.h"
@@ -75,6 +76,27 @@ bool BeganEmpty(const takeover::Plan& plan) {
   return !plan.source && std::ranges::any_of(plan.members.members, [](const model::Member& one) {
     return one.storage != model::StorageId();
   });
+}
+
+// Returns the storage id of the new directory, or of the one that an interrupted start has created.
+absl::StatusOr<model::StorageId> CreateEmptyDataDir(const Config& config) {
+  const auto disk =
+      posix::PosixDisk::Open(config.data_dir, posix::PosixDisk::IfMissing::kCreate, 0);
+  if (!disk.ok()) return disk.status();
+  const absl::StatusOr<store::DataDir> dir =
+      store::DataDir::Open(disk->get(), config.id, model::StorageId(posix::RandomNumber() | 1));
+  if (!dir.ok()) return dir.status();
+  return dir->identity().storage;
+}
+
+// Returns true if the data directory is the one that Install has created for a new ensemble.
+bool HasFirstDataDir(const Config& config, const takeover::Plan& plan) {
+  const model::Member* const own = plan.members.Find(config.id);
+  if (own == nullptr || !BeganEmpty(plan)) return false;
+  const auto disk = posix::PosixDisk::Open(config.data_dir, posix::PosixDisk::IfMissing::kFail, 0);
+  if (!disk.ok()) return false;
+  const absl::StatusOr<store::DataDir> dir = store::DataDir::OpenExisting(disk->get());
+  return dir.ok() && dir->identity().storage == own->storage;
 }
 
 bool FileExists(const std::string& path) {
@@ -187,7 +209,7 @@ absl::Status Takeover::Resume() {
   if (!fence.ok() && !absl::IsDataLoss(fence.status())) return fence.status();
   self_.record = fence.value_or(takeover::Record());
   if (self_.record.phase != Phase::kDone) PANDO_RETURN_IF_ERROR(dirs_.List());
-  // A single server that began without data creates its directory only after the phase kDone.
+  // A single server that began without data may have no directory, and then waits for a bootstrap.
   const takeover::Plan& plan = self_.record.plan;
   const bool began_empty = BeganEmpty(plan) && plan.members.members.size() == 1;
   const takeover::Leftovers found{
@@ -356,7 +378,7 @@ absl::Status Takeover::Store(const takeover::Record& record) {
 // most. That holds because the server does not start before the phase kDone, and restores nothing
 // after it.
 absl::Status Takeover::Install() {
-  const takeover::Plan plan = self_.record.plan;
+  takeover::Plan plan = self_.record.plan;
   Config restore = config_;
   restore.restore_file = dirs_.BackupPath(takeover::BackupKey(plan));
   if (plan.source) {
@@ -373,6 +395,11 @@ absl::Status Takeover::Install() {
     auto restored = RestoreMember(restore, plan.members);
     if (!restored.ok()) return restored.status();
     restored_ = *std::move(restored);
+  }
+  if (IsVoterIn(plan.members) && BeganEmpty(plan)) {
+    const absl::StatusOr<model::StorageId> storage = CreateEmptyDataDir(config_);
+    if (!storage.ok()) return storage.status();
+    plan.members.Find(config_.id)->storage = *storage;
   }
   dirs_.DeleteBackupsExcept(takeover::BackupKey(plan));
   return Store({.phase = Phase::kDone, .plan = plan});
@@ -428,9 +455,12 @@ Config Takeover::ServerConfig() const {
       config.ports.zookeeper.advertise.host = known.host;
     config.ports.peer.advertise = known;
   }
-  // The fence proves that the ensemble has had data. If all its servers find their directories
-  // empty, as without the volume of the dataLogDir, they must not found a new one.
-  if (!BeganEmpty(self_.record.plan)) config.replica.needs_bootstrap = true;
+  // The agreement that no voter has data stands for `pando bootstrap`, but only for the directory
+  // that was created then. If all servers find their directories empty later, as without the volume
+  // of the dataLogDir, they must not found another ensemble.
+  config.replica.needs_bootstrap =
+      config.given_settings.contains("cluster-id") || !HasFirstDataDir(config, self_.record.plan);
+  config.replica.configured_members = self_.configured;
   // A voter that was added to zoo.cfg after the takeover asks to join. So does a server that has
   // taken over alone, should it lose its data: the others in its zoo.cfg are no founders either.
   const bool has_grown = planned.members.size() == 1 && config.initial_cluster.size() > 1;

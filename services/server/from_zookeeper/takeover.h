@@ -39,7 +39,7 @@ class Takeover {
   // Carries out the takeover, and returns the configuration with which the server starts. It
   // returns at once if an earlier start has completed the takeover, and returns CANCELLED if SIGINT
   // or SIGTERM arrives while it waits for the other servers. This object must live while the server
-  // runs, because it keeps the election port open.
+  // runs, because it has the election port.
   absl::StatusOr<Config> Run();
   // Returns the state that Run has restored, or null. The server starts with it instead of loading
   // it again, so that clients wait less.
@@ -52,6 +52,7 @@ class Takeover {
   // Returns the certificates of the election port, or null. The peer port shares them, so that a
   // withdrawal applies to both.
   std::shared_ptr<tls::Watcher> peer_tls() const { return election_port_.watcher(); }
+  ElectionPort& election_port() { return election_port_; }
 
  private:
   absl::Status Resume();
@@ -73,7 +74,8 @@ class Takeover {
   // Writes `record` to the fence, and then publishes it on the election port.
   absl::Status Store(const takeover::Record& record);
   // Restores the backup of the decided plan, if this server is one of its voters and has that
-  // backup. Then records the phase kDone.
+  // backup. For a plan without data, it creates an empty directory, and puts its storage id into
+  // this server's copy of the plan. Then records the phase kDone.
   absl::Status Install();
   // Waits until another voter names this server's host, if neither zoo.cfg nor the plan has it.
   absl::Status LearnOwnHost();

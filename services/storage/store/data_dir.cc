@@ -165,11 +165,6 @@ absl::Status DataDir::Condemn(std::string_view why) {
   return io::ReplaceFile(disk_, kCondemnedFile, std::string(why));
 }
 
-absl::Status DataDir::RecordClaim(model::ClusterId cluster) {
-  return io::ReplaceFile(disk_, kClaimedFile,
-                         WithChecksum(absl::StrCat("cluster ", Hex(cluster.value()), "\n")));
-}
-
 absl::StatusOr<model::ClusterId> DataDir::ReadClaim() const {
   const absl::StatusOr<std::string> text = io::ReadFile(disk_, kClaimedFile);
   if (absl::IsNotFound(text.status())) return model::ClusterId();

@@ -99,9 +99,7 @@ class DataDir {
 
   // Marks the data as wrong: from then on Open refuses the dir, and says why.
   [[nodiscard]] absl::Status Condemn(std::string_view why);
-  // RecordClaim writes the file `claimed` and syncs it. ReadClaim returns none if there is no such
-  // file.
-  [[nodiscard]] absl::Status RecordClaim(model::ClusterId cluster);
+  // Returns the ensemble in the file `claimed`, which releases up to 0.6.0 wrote, or none.
   [[nodiscard]] absl::StatusOr<model::ClusterId> ReadClaim() const;
   // Records the cluster and syncs. FAILED_PRECONDITION if the dir belongs to another; names both.
   [[nodiscard]] absl::Status JoinCluster(model::ClusterId cluster);

@@ -13,16 +13,19 @@ import (
 
 const changeTimeout = 30 * time.Second
 
-// Join starts a new server with an empty disk that joins the ensemble. Once ready, it is a learner.
+// Join adds a learner, and starts its server with an empty disk.
 func (e *Ensemble) Join() (*Member, error) {
 	member, err := e.NewJoiner()
 	if err != nil {
 		return nil, err
 	}
+	if err := e.Add(member, false); err != nil {
+		return nil, err
+	}
 	return member, member.Spawn()
 }
 
-// NewJoiner prepares a new server that joins the ensemble when it is started.
+// NewJoiner prepares a new server that joins the ensemble once it is added and started.
 func (e *Ensemble) NewJoiner() (*Member, error) {
 	member, err := e.newMember(e.lastID + 1)
 	if err != nil {
@@ -42,12 +45,12 @@ func (e *Ensemble) joinFlag() string {
 	return "--join=" + strings.Join(peers, ",")
 }
 
-// AddParticipant adds a learner that becomes a voter once it has caught up. It need not run yet.
-func (e *Ensemble) AddParticipant(member *Member) error {
+// Add adds a learner, which may become a voter once it has caught up. It need not run yet.
+func (e *Ensemble) Add(member *Member, becomesVoter bool) error {
 	return e.change(fmt.Sprintf("add server %d", member.ID),
 		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
 			_, err := service.AddMember(ctx, &pandov1.AddMemberRequest{
-				Id: int64(member.ID), BecomesVoter: true,
+				Id: int64(member.ID), BecomesVoter: becomesVoter,
 				Addresses: &pandov1.ServerAddresses{Peer: member.PeerAddress()}})
 			return err
 		})
@@ -131,6 +134,15 @@ func (e *Ensemble) TransferLeadership(to int) error {
 	return e.change(fmt.Sprintf("hand over to server %d", to),
 		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
 			_, err := service.TransferLeadership(ctx, &pandov1.TransferLeadershipRequest{Id: int64(to)})
+			return err
+		})
+}
+
+// FinalizeUpgrade does what `pando finalize-upgrade` does.
+func (e *Ensemble) FinalizeUpgrade() error {
+	return e.change("finalize the upgrade",
+		func(ctx context.Context, service pandov1.ClusterServiceClient) error {
+			_, err := service.FinalizeUpgrade(ctx, &pandov1.FinalizeUpgradeRequest{})
 			return err
 		})
 }

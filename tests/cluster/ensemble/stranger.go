@@ -2,9 +2,7 @@ package ensemble
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
-	"regexp"
 )
 
 // Stranger starts a server of another ensemble with the member's id and peer address. REQUIRES: the
@@ -36,14 +34,5 @@ func (m *Member) Stranger() (*Member, error) {
 	}
 	stranger.peer.Close()
 	stranger.peer = m.peer
-	// Without its id, a server that has founded alone stops when another ensemble calls it.
-	identity, err := os.ReadFile(filepath.Join(stranger.DataDir, "identity"))
-	if err != nil {
-		return nil, err
-	}
-	cluster := regexp.MustCompile(`(?m)^cluster (\w+)$`).FindSubmatch(identity)
-	if cluster == nil {
-		return nil, fmt.Errorf("the identity of %s has no cluster id", name)
-	}
-	return stranger, stranger.Start("--cluster-id=" + string(cluster[1]))
+	return stranger, stranger.Start()
 }

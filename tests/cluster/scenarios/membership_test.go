@@ -34,7 +34,7 @@ func TestParticipantAddedEarly(t *testing.T) {
 		added, err := r.NewJoiner()
 		r.must(err)
 		r.inject("add server %d, which does not run, as a participant", added.ID)
-		r.must(r.AddParticipant(added))
+		r.must(r.Add(added, true))
 		// Two of four voters would be no majority. The next leader must know of the wish for a vote.
 		r.killLeader(1)
 		r.inject("start server %d", added.ID)
@@ -48,6 +48,7 @@ func TestJoinAsVoter(t *testing.T) {
 		joined, err := r.NewJoiner()
 		r.must(err)
 		r.inject("server %d joins as a voter", joined.ID)
+		r.must(r.Add(joined, false))
 		r.must(joined.Spawn("--join-as=voter"))
 		r.votes(joined)
 	})

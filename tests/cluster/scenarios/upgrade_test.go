@@ -16,23 +16,22 @@ var runsVersion = regexp.MustCompile(`the ensemble runs version (\d+) `)
 func TestMixedVersions(t *testing.T) { onBoth(t, (*run).upgrade) }
 
 // upgrade restarts one server after another with the next version. The state machine must switch to
-// the next version once all servers support it, and not before. After that, the old binary must end
-// with an error that names the versions.
+// the next version once the upgrade is declared final, and not before. After that, the old binary
+// must end with an error that names the versions.
 func (r *run) upgrade() {
 	members := r.Running()
 	old := r.machineVersion(members[0])
 	raised := fmt.Sprintf("the ensemble runs version %d ", old+1)
-	for i, member := range members {
+	for _, member := range members {
 		r.inject("SIGTERM of server %d, and start of the next version", member.ID)
 		r.must(member.Stop())
 		member.Upgrade()
 		r.must(member.Start())
 		r.writes()
-		if i+1 < len(members) {
-			r.rest(0.5)
-			r.notRaised(members, raised)
-		}
+		r.rest(0.5)
+		r.notRaised(members, raised)
 	}
+	r.must(r.FinalizeUpgrade())
 	for _, member := range members {
 		r.awaitLog(member, raised)
 	}
@@ -71,7 +70,7 @@ func (r *run) notRaised(members []*ensemble.Member, raised string) {
 		found, err := member.Logged(raised)
 		r.must(err)
 		if found {
-			r.Errorf("server %d: %s, and not all members have it", member.ID, raised)
+			r.Errorf("server %d: %s, and the upgrade is not final", member.ID, raised)
 		}
 	}
 }

@@ -134,6 +134,8 @@ class LostMajority(RecoveryCase):
 
         done = self.recover(survivor, PATIENT, "--lost=2,3")
         self.assertEqual(done.returncode, 0, done.stderr)
+        # Its member has the old address, so only an administrator can let it in.
+        survivor.pando("member", "rm", namesake.id)
         namesake.wait_ready()
         self.assertEqual(namesake.pando("get", "/kept").stdout, "data")
 

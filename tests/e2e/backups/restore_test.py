@@ -96,14 +96,12 @@ class Restore(DoctorCase):
         self.refuses("it is running", self.backup, "--yes", "--lost=2")
         self.assert_served("ruined")
 
-    def test_a_backup_of_the_first_release_is_restored_while_upgrades_are_held(self):
+    def test_a_backup_of_the_first_release_is_restored(self):
         with tarfile.open(harness.ROOT / "tests/promises/fixtures/format-1.tar.xz") as archive:
             archive.extractall(self.folder / "first")
         (backup,) = (self.folder / "first/backup").glob("*.snapshot")
         self.refuses("ANOTHER ensemble", backup)
         wipe(*self.servers)
-        for server in self.servers:
-            server.flags.append("--hold-upgrades=on")
         self.spawn(*self.servers)
         self.restore(backup)
         self.assertIn("old", self.servers[2].pando("ls", "/app").stdout)

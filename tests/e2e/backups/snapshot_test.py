@@ -394,7 +394,10 @@ class RestoreThree(SnapshotTest):
             f"{number}=127.0.0.1:{ports[number][1]}" for number in ports)]
         old = [self.server(*flags, server_id=number, ports=ports[number],
                            data_dir=self.folder / f"old-{number}") for number in ports]
-        self.start(old)
+        for server in old:
+            server.spawn()
+        harness.wait_until(lambda: old[0].pando("bootstrap", check=False).returncode == 0,
+                           "the bootstrap")
         old[0].pando("create", "/config", "x")
         path = self.saved(old[0])
         old[0].stop()

@@ -37,6 +37,8 @@ class Formation(harness.TestCase):
             self.addCleanup(ensemble.close)
             for server in ensemble.servers.values():
                 server.spawn()
+            self.popen([harness.PANDO, "bootstrap", "--timeout=60s"], env=ensemble.environment(),
+                       stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             for server in ensemble.servers.values():
                 harness.wait_until(lambda: server.http("/readyz")[0] == 200, "ready")
                 self.assertIn(" serving client=", server.log())
@@ -309,8 +311,15 @@ class Members(EnsembleTest):
         self.assertEqual(done.returncode, REFUSED)
         self.assertRegex(done.stderr, r"no member 4 \(NO_NODE\)")
 
-    def test_joining_server_becomes_a_learner(self):
-        self.newcomer().start()
+    def test_a_server_without_a_certificate_joins_only_once_it_is_added(self):
+        fourth = self.newcomer().spawn()
+        command = f"member add 4 127.0.0.1:{fourth.ports[1]}"
+        harness.wait_until(lambda: f"`pando {command}`" in fourth.log(), "the refusal")
+        harness.wait_until(lambda: "pando member add" in fourth.pando("health", check=False).stderr,
+                           "the step in the health check")
+        self.assertEqual(sorted(self.members()), [1, 2, 3])
+        self.ensemble.pando(*command.split())
+        harness.wait_until(lambda: fourth.http("/readyz")[0] == 200, "ready")
         self.assertEqual(self.members()[4]["role"], "LEARNER")
         self.assertEqual(self.ensemble.status()["members"][4]["role"], "LEARNER")
 

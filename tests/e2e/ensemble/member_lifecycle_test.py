@@ -81,7 +81,8 @@ class Lifecycle(harness.TestCase):
 
     def test_servers_become_voters_without_a_promotion(self):
         first = self.server().start()
-        self.joiner(first, 3, "--join-as=voter").spawn()
+        third = self.joiner(first, 3, "--join-as=voter").spawn()
+        first.pando("member", "add", 3, f"127.0.0.1:{third.ports[1]}")
         self.wait_for_voters(first, 2)
         second = self.joiner(first, 2)
         added = first.pando("member", "add", 2, f"127.0.0.1:{second.ports[1]}", "--voter")

@@ -254,6 +254,9 @@ class Config(Case):
             server = harness.Server(self.folder, ports=ports[i])
             harness.wait_until(lambda server=server: server.http("/readyz")[0] == 200,
                                f"server {i}")
+            if i == 0:
+                server.pando("--auth=digest:super:test", "member", "add", 3,
+                             f"127.0.0.1:{ports[3][1]}")
         self.assertEqual(servers.four_letters(f"127.0.0.1:{ports[0][3]}", "ruok"), "imok")
         self.assert_has_the_tree(self.superuser(ports[3][3]))
         with contextlib.closing(zk.Client(None, port=ports[1][3])) as client:

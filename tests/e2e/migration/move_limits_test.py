@@ -66,6 +66,8 @@ class Growth(takeover_test.Case):
             for folder in machine.folder.glob("*/version-2"):
                 shutil.rmtree(folder)
             machine.spawn()
+            first.pando(takeover_test.AS_SUPER, "member", "add", machine.id,
+                        f"127.0.0.1:{machine.ports[1]}", "--voter")
             self.assert_serve_the_tree(machine)
         first.wait(lambda: first.pando(takeover_test.AS_SUPER, "member", "check-voters", "3",
                                        check=False).returncode == 0, "three voters")

@@ -141,23 +141,42 @@ class Ports(Case):
             socket.create_connection(("::1", machine.ports[3]))
 
     @in_own_network
-    def test_the_added_plain_port_admits_nobody_without_a_certificate(self):
+    def test_there_is_no_plain_port_if_zookeeper_had_none(self):
         certs = Certs(self.folder / "certs", "127.0.0.1")
         port = harness.hold_port()
         machine = self.standalone(
             "clientPort=", f"secureClientPort={port}",
             f"ssl.keyStore.location={certs.pkcs12('server', 'hush')}", "ssl.keyStore.password=hush",
             f"ssl.trustStore.location={certs.path('ca.crt')}")
-        machine.address = "127.0.0.1:7403"
         machine.spawn()
-        machine.wait(machine.serves, "serving")
+        machine.wait(lambda: " serving client=" in machine.log(), "serving")
+        self.assertIn(" zookeeper=none ", machine.log())
         with contextlib.closing(zk.Client(machine, tls=certs.https("client"), port=port)) as client:
             client.connect()
             client.create("/inside")
-        with contextlib.closing(zk.Client(machine, port=7403)) as client:
-            client.connect()
-            with self.assertRaises(zk.Failed):
-                client.get("/inside")
+
+    def test_the_election_port_is_open_only_while_a_server_is_missing(self):
+        def is_open(machine):
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", machine.election_port)) == 0
+
+        first, second, third = machines = self.site().machines
+        for machine in first, second:
+            machine.spawn()
+        self.assert_serve_the_tree(first, second)
+        self.assertTrue(is_open(first))
+        third.spawn()
+        self.assert_serve_the_tree(third)
+        first.wait(lambda: not any(map(is_open, machines)), "closed election ports")
+        first.wait(lambda: not list(self.folder.glob("site/**/pando-takeover/*")), "no backups")
+
+        # A server that has lost its whole volume learns there that the takeover is done.
+        third.kill()
+        for folder in (*third.folder.glob("*/version-2"), third.data_dir):
+            shutil.rmtree(folder)
+        third.spawn()
+        self.assert_serve_the_tree(third)
+        first.wait(lambda: not any(map(is_open, machines)), "closed election ports")
 
 
 if __name__ == "__main__":

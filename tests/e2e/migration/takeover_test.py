@@ -176,7 +176,9 @@ class Ensembles(Case):
         for machine in first, second:
             machine.zoo_cfg.write_text(machine.zoo_cfg.read_text().replace("server.4", "#"))
             machine.replace()
-        new.replace()
+        new.spawn()
+        new.wait(lambda: "`pando member add 4" in new.log(), "the refusal")
+        first.pando(AS_SUPER, "member", "add", 4, f"127.0.0.1:{new.ports[1]}", "--voter")
         new.wait(lambda: new.serves() and "Mode: follower" in new.srvr(), "its vote")
         self.assert_serve_the_tree(new, first)
         first.stop()
@@ -195,6 +197,24 @@ class Ensembles(Case):
             machine.replace()
         with site.machines[0].client() as client:
             self.assertEqual(client.get("/zookeeper/config")[0].count(b"=127.0.0.1:"), 3)
+
+    def test_a_new_ensemble_admits_its_observer_and_is_founded_only_once(self):
+        site = self.site(version=None, observers=1)
+        for machine in site.machines:
+            machine.spawn()
+        with site.machines[-1].client() as client:
+            client.create("/kept")
+        for machine in site.machines:
+            machine.stop()
+            shutil.rmtree(machine.data_dir)
+        # The second start finds the directories that the first one has created.
+        for _ in range(2):
+            for machine in site.voters:
+                machine.close()
+                machine.spawn()
+            for machine in site.voters:
+                machine.wait(lambda one=machine: "`pando bootstrap`" in one.http("/readyz")[1],
+                             "the wait for a command")
 
     def test_servers_share_a_key_store_without_their_host_names(self):
         certs = Certs(self.folder / "certs", "elsewhere.example")

@@ -111,6 +111,7 @@ class Founding(DoctorCase):
 
         second.kill()
         shutil.rmtree(second.data_dir)
+        first.pando("member", "add", 2, f"127.0.0.1:{second.ports[1]}", "--voter")
         second.start(f"--cluster-id={report['cluster_id']}", f"--join=127.0.0.1:{first.ports[1]}",
                      "--join-as=voter")
         self.assertEqual(ensemble.status()["members"].keys(), {1, 2})

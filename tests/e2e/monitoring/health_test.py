@@ -15,8 +15,8 @@ class Health(DoctorCase):
         """Starts the servers with disks that delay() can slow down, and waits for the verdicts."""
         for server in ensemble.servers.values():
             server.spawn(env=self.faulty(FAULT_SYNC_FILE=str(self.delay_file(server))))
-        ensemble.servers[1].wait_ready()
         for server in ensemble.servers.values():
+            server.wait_ready()
             self.wait_for_verdict(ensemble, server, "healthy")
         return ensemble
 

@@ -11,7 +11,7 @@ from harness.hosts import REFUSED, HostsCase
 
 
 class Adoptions(HostsCase):
-    def start_by_hand(self, *flags):
+    def start_by_hand(self, *flags, client_flags=()):
         for number in 1, 2, 3:
             self.add_host(number)
         members = "".join(f'  "{host.id}={host.name}:{self.port + 1}",\n' for host in self.hosts)
@@ -24,6 +24,7 @@ class Adoptions(HostsCase):
             host.config.write_text("\n".join(lines))
             host.start()
         self.endpoint = f"--endpoints=127.0.0.1:{self.port}"
+        self.pando(self.endpoint, *client_flags, "bootstrap")
 
     def connect(self, session=(), profile=None):
         context = None
@@ -100,7 +101,8 @@ class Adoptions(HostsCase):
     def test_servers_with_other_certificates_keep_their_clients_until_the_rotation(self):
         own = certs.Certs(self.folder / "own", "127.0.0.1", "127.0.0.2", "127.0.0.3")
         self.start_by_hand(*(f"{flag} = {own.path(file)}" for flag, file in [
-            ("tls-cert", "server.crt"), ("tls-key", "server.key"), ("tls-client-ca", "ca.crt")]))
+            ("tls-cert", "server.crt"), ("tls-key", "server.key"), ("tls-client-ca", "ca.crt")]),
+            client_flags=own.client_flags())
         old = self.endpoint, *own.client_flags()
         self.pando(*old, "init", "--adopt")
         self.install()

@@ -1,4 +1,4 @@
-"""An ensemble is founded once: --cluster-id, `pando bootstrap`, and the guards without an id."""
+"""An ensemble is founded once: `pando bootstrap`, with and without --cluster-id."""
 
 import json
 import shutil
@@ -79,7 +79,20 @@ class Founding(harness.TestCase):
         self.assertIn(f"no answer from server 3 at 127.0.0.1:{three.ports[1]}", done.stderr)
 
     def test_servers_without_their_volumes_wait_and_go_on_when_these_are_back(self):
-        ensemble = self.ensemble("--cluster-id", ID)
+        self.assert_wait_for_their_volumes(self.ensemble("--cluster-id", ID))
+
+    def test_they_also_wait_if_they_have_no_id(self):
+        self.assert_wait_for_their_volumes(self.ensemble())
+
+    def test_a_single_server_waits_if_other_machines_can_have_joined_it(self):
+        server = self.server()
+        server.flags = [f"--listen-peer=0.0.0.0:{server.ports[1]}"]
+        self.spawn_waiting(server)
+        server.pando("bootstrap")
+        server.stop()
+        server.start()
+
+    def assert_wait_for_their_volumes(self, ensemble):
         self.bootstrap(ensemble)
         ensemble.pando("create", "/kept", "x")
         servers = ensemble.servers.values()
@@ -148,11 +161,13 @@ class Founding(harness.TestCase):
         heir.ports = old.servers[2].ports
         for server in new.servers.values():
             server.flags = [members]
-        heir.spawn()
+        self.spawn_waiting(*new.servers.values())
         self.await_reason(heir, "vouches")
-        for other in (1, 3):
-            new.servers[other].spawn()
-        heir.wait_ready()
+        self.assertIn("else with another id", new.pando("bootstrap", check=False).stderr)
+        for server in new.servers.values():
+            server.stop()
+            server.flags.append(f"--cluster-id={ID}")
+        self.bootstrap(new)
         self.assertEqual(heir.pando("ls", "/").stdout.count("old"), 0)
 
     def test_a_server_joins_through_another_name_of_a_follower(self):
@@ -162,37 +177,22 @@ class Founding(harness.TestCase):
         joiner.start()
         self.assertIn(4, ensemble.status()["members"])
 
-    def test_a_lone_founder_stops_when_its_earlier_ensemble_calls(self):
-        first = self.server(data_dir=self.folder / "first").start()
-        first.pando("create", "/kept", "x")
-        cluster = json.loads(first.pando("status", "-o", "json").stdout)["cluster_id"]
-        join = ["--join", f"127.0.0.1:{first.ports[1]}", "--join-as", "voter"]
-        others = [self.server(*join, server_id=i, data_dir=self.folder / str(i)).start()
-                  for i in (2, 3)]
-        for server in [first, *others]:
-            server.kill()
-        shutil.rmtree(first.data_dir)
-        first.start()
-        for server in others:
-            server.spawn()
-        self.assertEqual(first.process.wait(harness.DEADLINE_S), WRONG_DATA)
-        first.close()
-        for server in others:
-            server.kill()
-
-        status, output = first.run_to_end()
-        self.assertEqual(status, WRONG_DATA, output)
-        self.assertIn(f"--cluster-id {cluster}", output)
-        shutil.rmtree(first.data_dir)
-        for server in others:
-            server.spawn()
-        first.start("--cluster-id", cluster)
-        self.assertEqual(first.pando("get", "/kept").stdout.strip(), "x")
+    def test_a_lone_founder_that_the_last_release_has_stopped_stays_stopped(self):
+        server = self.server()
+        server.start().stop()
+        shutil.copy(harness.ROOT / "tests/promises/fixtures/claimed-0.6.0",
+                    server.data_dir / "claimed")
+        status, output = server.run_to_end()
+        self.assertEqual(status, 1, output)
+        self.assertIn("has this server as a member", output)
+        (server.data_dir / "claimed").unlink()
+        server.start()
 
     def test_a_founder_that_has_grown_needs_its_peer_port(self):
         first = self.server().start()
         joiner = self.server(f"--join=127.0.0.1:{first.ports[1]}", server_id=2,
                              data_dir=self.folder / "second")
+        first.pando("member", "add", 2, f"127.0.0.1:{joiner.ports[1]}")
         joiner.start()
         first.stop()
         status, output = first.run_to_end("--listen-peer=none")

@@ -28,6 +28,7 @@ class Site(careless.Site):
 
     def __init__(self, test, folder, has_partitions):
         self.ensemble = harness.Ensemble(folder, with_id=False)
+        self.ensemble.awaits_bootstrap = False
         test.addCleanup(self.ensemble.close)
         super().__init__(test, list(self.ensemble.servers.values()))
         # The proxies that make partitions slow the servers down, so only some runs have them.
@@ -165,6 +166,10 @@ class Site(careless.Site):
                             if not flag.startswith("--initial-cluster")]
             server.flags += [f"--join=127.0.0.1:{last.ports[1]}", "--join-as=voter"]
             self.wipe(server)
+            peer = next((flag.split("=")[1] for flag in server.flags if "--advertise-peer" in flag),
+                        f"127.0.0.1:{server.ports[1]}")
+            last.pando(*ROOT, "--timeout=30s", "member", "add", server.id, peer, "--voter")
+            server.wait_ready()
         self.await_all()
 
     def mistype_or_correct_id(self, server):

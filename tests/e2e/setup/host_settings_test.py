@@ -163,11 +163,11 @@ class Settings(HostsCase):
         (host,) = self.hosts
         old = shutil.copytree(self.dir, self.folder / "old")
         edit(self.source(host), "max-value-bytes", "1KiB")
-        edit(self.source(host), "hold-upgrades", "off")
+        edit(self.source(host), "closed-root", "off")
         self.run_install(host, "--replace")
         said = self.run_install(host, folder=old)
         self.assertEqual(re.findall(r"(\S+) differs .* old copy", said),
-                         ["hold-upgrades", "max-value-bytes"])
+                         ["closed-root", "max-value-bytes"])
         self.assertFalse(self.takes_large_value(host))
         self.assertIn("max-value-bytes is now", self.run_install(host, "--replace", folder=old))
         self.assertTrue(self.takes_large_value(host))
@@ -235,7 +235,7 @@ class Settings(HostsCase):
         (host,) = self.hosts
         intact, before = self.source(host).read_text(), (host.config.read_text(), host.process)
         for line, cause in (("jute.maxbuffer = 4194304", "write max-value-bytes"),
-                            ("max-value-bytes = much", "much"), ("hold-upgrades = off", "already")):
+                            ("max-value-bytes = much", "much"), ("closed-root = off", "already")):
             self.source(host).write_text(f"{intact}{line}\n")
             self.assertIn(cause, self.run_install(host, status=USAGE))
         self.source(host).write_text(intact)

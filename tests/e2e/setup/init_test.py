@@ -180,11 +180,6 @@ class Folders(Case):
         self.assertIn('"1=a.example:7401,2=10.0.0.2:7401,3=[2001:db8::3]:7401"',
                       before["hosts/a.example/pandod.conf"])
 
-    def test_every_server_holds_upgrades(self):
-        self.pando("init", "a", "b", "c")
-        for host in "abc":
-            self.assertIn('\nhold-upgrades = "on"\n', self.files()[f"hosts/{host}/pandod.conf"])
-
     def test_a_mistake_leaves_no_folder(self):
         own = certs.Certs(self.folder / "own")
         for words in ((), ("a", "a"), ("a:7400",), ("../a",), ("0.0.0.0",), ("10.0.0.256",),

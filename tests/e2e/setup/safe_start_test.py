@@ -130,6 +130,20 @@ class Ports(harness.TestCase):
         self.assertEqual(status, USAGE)
         self.assertIn("administrators need this port", said)
 
+    def test_tls_closes_the_plain_zookeeper_port_unless_it_is_asked_for(self):
+        certs = Certs(self.folder / "certs")
+        server = self.server(*certs.server_flags())
+        server.https = certs.https()
+        command = [word for word in server.command() if "--listen-zookeeper" not in word]
+        server.command = lambda: command
+        server.start()
+        self.assertEqual(listening_ports(server.process.pid), set(server.ports[:3]))
+
+    def test_a_server_without_a_peer_port_adds_no_member(self):
+        server = self.server("--listen-peer=none").start()
+        refused = server.pando("member", "add", 2, "127.0.0.1:1", check=False)
+        self.assertIn("restart it with --listen-peer", refused.stderr)
+
     def test_a_server_says_if_other_machines_find_it_open(self):
         certs = Certs(self.folder / "certs")
         anyone, wide = "--admin-identity=world:anyone", "--listen-client=0.0.0.0:7400"

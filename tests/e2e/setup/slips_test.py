@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import subprocess
 
 import harness
 
@@ -25,6 +26,8 @@ class Slips(harness.TestCase):
         three.flags = [f"--initial-cluster={wrong}"]
         for server in (one, two, three):
             server.spawn()
+        self.popen([harness.PANDO, "bootstrap", "--timeout=60s"], env=one.environment(),
+                   stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.await_log(one, f"server 3 has {wrong}, and this server has {right}")
         self.await_log(one, f"waiting for server 3 at 127.0.0.1:{three.ports[1]}")
         self.assertIn(f"server 3 at 127.0.0.1:{three.ports[1]}", one.http("/readyz?verbose")[1])
@@ -82,8 +85,9 @@ class Slips(harness.TestCase):
 
     def test_a_wiped_founder_that_began_alone_rejoins_with_the_id_that_it_names(self):
         founder, *later = self.ensemble.servers.values()
-        founder.flags = []
-        founder.start().pando("create", "/kept")
+        founder.flags = ["--cluster-id=unknown"]
+        founder.spawn().pando("bootstrap")
+        founder.pando("create", "/kept")
         for server in later:
             server.flags = [f"--join=127.0.0.1:{founder.ports[1]}", "--join-as=voter"]
             server.start()

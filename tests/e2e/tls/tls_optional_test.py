@@ -96,6 +96,8 @@ class Case(harness.TestCase):
     def ensemble(self, *states, flags=()):
         ensemble = Ensemble(self.folder, *flags, count=len(states), with_id=False)
         self.addCleanup(ensemble.close)
+        if states[0] != OFF:
+            ensemble.client_flags = self.certs.client_flags()
         for server, state in zip(ensemble.servers.values(), states, strict=True):
             server.certs = self.certs
             server.enter(state)
@@ -268,7 +270,10 @@ class Snapshots(Case):
             harness.wait_until(lambda t=taken: leader.metrics()["pando_store_snapshots_total"] > t,
                                "a snapshot")
         joiner = ensemble.servers[2] = ensemble.make(2, f"--join=127.0.0.1:{leader.ports[1]}")
-        joiner.start()
+        # The leader's port also takes plaintext, but only a certificate stands for `member add`.
+        joiner.spawn()
+        self.wait_for_log(joiner, "has no peer's certificate")
+        joiner.wait_ready()
         self.assertGreater(joiner.metrics()["pando_peer_snapshot_received_bytes_total"], 20_000_000)
 
 

@@ -58,7 +58,7 @@ class WithdrawalCase(TrustCase):
 class Connections(WithdrawalCase):
     @harness.smoke
     def test_a_certificate_ends_on_all_ports_and_a_later_one_works(self):
-        self.found("--hold-upgrades=on")
+        self.found()
         self.certs.sign_between("renewed", "/CN=shop", -1, 700)
         leaked, renewed = ([(self.watch(server, name), self.zookeeper(server, name))
                             for server in self.servers] for name in ("shop", "renewed"))

@@ -6,7 +6,7 @@
 //   3. While all servers are ready, any one of them may be stopped.
 //   4. Once the faults have ended, a majority with its data is enough to bring all servers back, if
 //      need be by the advice that they give.
-//   5. An upgrade that a member holds can be rolled back until a command makes it final.
+//   5. An upgrade can be rolled back until a command makes it final.
 //   6. After any steps, the last backup can be restored as the manual says.
 //
 // Some situations cannot be told from harmless ones by any server. The run ends when it gets into
@@ -41,19 +41,22 @@ class Site {
  public:
   static constexpr uint64_t kHosts = 3;
   struct Setup {
-    bool grown = false;   // Server 1 founded the ensemble alone, and the others joined it.
-    bool has_id = false;  // The servers have --cluster-id.
-    // The servers have --hold-upgrades, and were all upgraded after the founding.
-    bool upgraded = false;
+    bool grown = false;     // Server 1 founded the ensemble alone, and the others joined it.
+    bool has_id = false;    // The servers have --cluster-id.
+    bool upgraded = false;  // The servers were all upgraded after the founding.
   };
 
   explicit Site(Setup setup) : setup_(setup) {
     FoundOtherEnsemble();
+    // A server without an id takes part in no bootstrap once another ensemble has called it.
+    for (const uint64_t other : {4U, 5U})
+      network_.Block(model::ServerId(other), model::ServerId(2));
     for (uint64_t id = 1; id <= kHosts; ++id) {
       hosts_[id] = {.flags = RightFlags(id), .volume = NewVolume(id)};
       Start(id);
     }
-    if (setup_.has_id) Ask(1, {.body = io::Bootstrap{}});
+    Ask(1, {.body = io::Bootstrap{}});
+    ApplyPartitions();
     schedule_.RunFor(kSettleTime);
     if (!AllReady() || ClusterOf(1) != ClusterOf(2)) {
       Fail("the ensemble has not formed");
@@ -102,12 +105,13 @@ class Site {
     hosts_.at(id).cut_off = !hosts_.at(id).cut_off;
     ApplyPartitions();
   }
-  // The flags fall back to the defaults, which name no other server and no id, or are corrected.
+  // The flags lose the id and all other servers, or are corrected.
   void LoseOrCorrectFlags(uint64_t id) {
     Host& host = hosts_.at(id);
     host.has_default_flags = !host.has_default_flags;
-    host.flags = host.has_default_flags ? SimServerOptions{.initial = {model::ServerId(id)}}
-                                        : RightFlags(id);
+    host.flags = host.has_default_flags
+                     ? SimServerOptions{.initial = {model::ServerId(id)}, .needs_bootstrap = true}
+                     : RightFlags(id);
     Stop(id);
     Start(id);
   }
@@ -237,7 +241,6 @@ class Site {
   void Settle() {
     Watch(kSettleTime);
     if (ended()) return;
-    callers_wait_ = false;
     CheckLeader();
     Write();
   }
@@ -250,7 +253,6 @@ class Site {
       const std::string advice =
           Runs(id) ? host.volume->gauges().not_serving : host.volume->stop_reason();
       if (advice.find("--cluster-id") == std::string::npos || host.flags.cluster) continue;
-      host.flags.needs_bootstrap = true;
       host.flags.cluster = cluster_;
       Stop(id);
       Start(id);
@@ -289,9 +291,8 @@ class Site {
     SimServerOptions flags{.initial = {first, model::ServerId(2), model::ServerId(3)}};
     if (setup_.grown) flags.initial = {first};
     if (setup_.grown && id != 1) flags.join = std::exchange(flags.initial, {});
-    flags.needs_bootstrap = setup_.has_id;
+    flags.needs_bootstrap = true;
     if (setup_.has_id) flags.cluster = kId;
-    flags.holds_upgrades = setup_.upgraded;
     return flags;
   }
 
@@ -345,7 +346,6 @@ class Site {
   }
 
   void Stop(uint64_t id) {
-    callers_wait_ |= Runs(id) && (ClusterOf(id) != cluster_ || shrunk_);
     if (Runs(id)) hosts_.at(id).volume->Kill();
     if (id == 2 && others_.at(2)->running()) others_.at(2)->Kill();
   }
@@ -358,7 +358,6 @@ class Site {
   static void Configure(const Host& host) {
     host.volume->Configure(host.flags);
     host.volume->SetMachineVersion(host.version);
-    host.volume->SetHoldsUpgrades(host.flags.holds_upgrades && host.version == kNextVersion);
   }
   void RestartOn(uint64_t id, SimServer* volume) {
     Stop(id);
@@ -458,41 +457,7 @@ class Site {
       excuse_ = "all servers start on volumes that were not mounted during a restore";
       return;
     }
-    const Host& host = hosts_.at(id);
-    const model::Membership& members = host.volume->replica().raft().membership();
-    const bool is_foreign = members.Find(model::ServerId(4)) != nullptr;
-    if (is_foreign || host.flags.needs_bootstrap) {
-      return Fail(absl::StrCat("server ", id, " serves another ensemble's tree"));
-    }
-    if (members_.Find(model::ServerId(id)) == nullptr) {
-      excuse_ = "a removed server without an id is started empty";
-    } else if (AllEmpty()) {
-      excuse_ = "servers without an id are empty, and no server with the data runs";
-    } else if (host.flags.initial.size() == 1) {
-      CheckLoneFounderStops(id);
-    } else {
-      Fail(absl::StrCat("server ", id, " serves a second ensemble"));
-    }
-  }
-
-  void CheckLoneFounderStops(uint64_t id) {
-    for (auto& [other, host] : hosts_) {
-      const bool calls = ClusterOf(other) == cluster_ && !host.cut_off && !hosts_.at(id).cut_off;
-      if (calls && !callers_wait_)
-        return Fail(absl::StrCat("server ", id, " has founded although it was called"));
-    }
-    excuse_ = "a server without an id and without a list is empty, and nobody calls it in time";
-    EndFaults();
-    // The second start shows that the server remembers.
-    for (const bool restarts : {false, true}) {
-      if (restarts) RestartOn(id, hosts_.at(id).volume);
-      schedule_.RunFor(kSettleTime);
-      // If another empty server has joined it before the call, it is an ensemble like any other.
-      if (Runs(id) && hosts_.at(id).volume->gauges().members > 1) return;
-      if (IsReady(id)) Fail(absl::StrCat("server ", id, " goes on with a second ensemble"));
-      hosts_.at(id).cut_off = true;
-      ApplyPartitions();
-    }
+    Fail(absl::StrCat("server ", id, " serves another ensemble's tree"));
   }
 
   // If the volumes were merely not mounted, they come back one at a time, while the second
@@ -520,11 +485,6 @@ class Site {
 
   // Checks the fifth rule. A server that is too old for the ensemble also breaks the fourth.
   void CheckHold(const machine::Machine& machine) {
-    may_be_final_ |=
-        std::all_of(members_.members.begin(), members_.members.end(), [this](const auto& member) {
-          const Host& host = hosts_.at(member.id.value());
-          return host.version == kNextVersion && !host.flags.holds_upgrades;
-        });
     if (!may_be_final_ && machine.version() == kNextVersion) Fail("the upgrade was not held");
   }
 
@@ -561,11 +521,8 @@ class Site {
   std::vector<std::string> acknowledged_;
   uint64_t writes_ = 0;
   bool shrunk_ = false;
-  // A command has made the upgrade final, or there was a time when no member held it.
+  // A command may have made the upgrade final.
   bool may_be_final_ = false;
-  // The current step has stopped a server that may have refused its callers. They wait for longer
-  // than its next process listens before it founds an ensemble alone.
-  bool callers_wait_ = false;
   std::string failure_;
   std::string excuse_;
 };

@@ -55,7 +55,7 @@ World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
   Volume* const volume = volumes_.emplace_back(std::make_unique<Volume>()).get();
   SimServerOptions options{.id = model::ServerId(id),
                            .initial = {model::ServerId(1), model::ServerId(2), model::ServerId(3)}};
-  options.needs_bootstrap = options_.has_id;
+  options.needs_bootstrap = true;
   if (options_.has_id) options.cluster = kConfiguredId;
   options.network = &network_;
   options.wall_offset = hosts_.at(id).clock_error;
@@ -87,7 +87,7 @@ void World::Found() {
   foreign_ = founders_;
   for (const auto& [id, host] : hosts_) PowerOn(id);
   for (int attempt = 0; attempt < 5 && !AwaitWhole(seconds(1)); ++attempt) {
-    if (options_.has_id) Ask(1, {.body = io::Bootstrap{}});
+    Ask(1, {.body = io::Bootstrap{}});
   }
   if (!AwaitWhole(kSettleTimeMax)) FailInvariant("the ensemble has not formed");
   WriteAt(1);

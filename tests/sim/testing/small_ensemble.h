@@ -49,11 +49,12 @@ class EnsembleTest : public testing::Test {
   void StartAllWithoutBootstrap() {
     for (const auto& [id, server] : servers_) Start(id);
   }
-  // The servers that are made from now on have no --cluster-id, and found an ensemble by
-  // themselves.
-  void OmitClusterId() {
+  // The servers that are made from now on have no --cluster-id.
+  void OmitClusterId() { options_.cluster = {}; }
+  // They also form an ensemble without a command, as those of a takeover without data do.
+  void FormWithoutCommand() {
+    OmitClusterId();
     options_.needs_bootstrap = false;
-    options_.cluster = {};
   }
   void Start(uint64_t id) {
     servers_.at(id)->Start();

@@ -35,10 +35,9 @@ std::string Bootstrap::FindObstacle() const {
   }
   if (ctx_.life->has_lost_data())
     return "it has lost the data of an ensemble that exists, and waits for that";
-  const bool is_alone = ctx_.options.initial_membership.members.size() == 1;
-  return ctx_.guesses->IsClaimed(ctx_.options) && is_alone
-             ? ctx_.guesses->DescribeClaim(ctx_.options)
-             : "";
+  // Without an id, nothing shows that the calling ensemble is not the one whose data is missing.
+  const bool may_have_ensemble = ctx_.known_ensembles->refused() && !ctx_.options.cluster;
+  return may_have_ensemble ? ctx_.known_ensembles->DescribeRefused(ctx_.options) : "";
 }
 
 void Bootstrap::On(const io::PeerHello& from, const io::BootstrapRequest& request) {

@@ -19,6 +19,20 @@ namespace {
 // connected by then.
 constexpr base::Duration kFormingWarningDelay = std::chrono::seconds(3);
 
+// Returns true if the ensemble began with one server. `changed` is the revision of its last change
+// of members.
+//
+// A server has no record of a formation if it has joined its ensemble, has begun a successor, or
+// has founded the ensemble with an early release. Unless it was restored, it then counts as a lone
+// founder if the membership has never changed. The first membership is revision 2, because it
+// follows the first leader's first entry.
+bool WasFoundedAlone(const lifecycle::ServerView& self,
+                     const std::optional<model::Formation>& formation, model::Revision changed) {
+  constexpr model::Revision kFirstMembership(2);
+  return formation ? formation->members.members.size() == 1
+                   : !self.origin.is_restored && changed <= kFirstMembership;
+}
+
 }  // namespace
 
 // If the membership has another storage id for this server, its data was lost. It must then neither
@@ -48,11 +62,6 @@ void Founding::CheckAdmitted() {
   Advance(lifecycle::Event::kAdmitted);
 }
 
-base::Instant Founding::next_deadline() const {
-  const base::Instant due = ctx_.started + lifecycle::kLoneFounderWait;
-  return forming() != nullptr && ctx_.now() < due ? due : base::kNever;
-}
-
 // A founder that has lost its data may get the leader's first heartbeat before any reply to its
 // announcement. It then gets neither a reply nor a membership, and learns of the loss only from the
 // leader's refusal.
@@ -70,9 +79,10 @@ void Founding::OnDataLost(const std::string& witness) {
       absl::StrCat(witness, " knows server ", ctx_.options.id.value(),
                    " with another data directory, so the data of this one is gone: ");
   if (!ctx_.options.self_repair) {
-    return ctx_.Stop(
-        base::ExitStatus::kWrongData,
-        what + "check --data-dir, or remove the member and start this server with --join");
+    return ctx_.Stop(base::ExitStatus::kWrongData,
+                     what +
+                         "check --data-dir, or remove the member, add it again, and start this "
+                         "server with --join");
   }
   const model::Phase before = ctx_.life->phase();
   Advance(lifecycle::Event::kDataLost);
@@ -94,13 +104,10 @@ bool Founding::CheckCluster() {
 void Founding::CheckFlags(const Recovered& recovered) {
   if (!CheckCluster()) return;
   const model::Membership& members = ctx_.raft.membership();
-  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.view()); !why.empty()) {
-    return ctx_.Stop(base::ExitStatus::kWrongData, why);
-  }
   // The check applies only to an ensemble that was founded by one server. An ensemble that has
   // shrunk to one server may rightly still have its original, longer --initial-cluster.
-  const bool founded_alone = lifecycle::WasFoundedAlone(ctx_.view(), recovered.formation,
-                                                        ctx_.state.machine().config_revision());
+  const bool founded_alone =
+      WasFoundedAlone(ctx_.view(), recovered.formation, ctx_.state.machine().config_revision());
   const model::Membership& initial = ctx_.options.initial_membership;
   if (founded_alone && members.members.size() == 1 && initial.members.size() > 1) {
     return ctx_.Stop(
@@ -110,7 +117,8 @@ void Founding::CheckFlags(const Recovered& recovered) {
             "--initial-cluster is ",
             lifecycle::ListText(initial),
             ". To keep this data, remove --initial-cluster here, and add other servers with "
-            "--join. To found a new ensemble instead, start all its servers on empty directories"));
+            "`pando member add` and --join. To found a new ensemble instead, start all its servers "
+            "on empty directories"));
   }
   WarnOfIgnoredFlags();
 }
@@ -145,7 +153,7 @@ void Founding::Remind() {
     for (const model::ServerId id : forming()->Missing()) Announce(id);
   }
   const bool waits = forming() != nullptr || ctx_.life->has_lost_data() ||
-                     (ctx_.guesses->claimed_by() && !ctx_.state.cluster());
+                     (ctx_.known_ensembles->refused() && !ctx_.state.cluster());
   if (waits && !ctx_.raft.leader() && ctx_.now() >= ctx_.started + kFormingWarningDelay) {
     ctx_.Warn(ctx_.NotServing().detail);
   }
@@ -253,14 +261,7 @@ void Founding::FormIfComplete() {
     OnDataLost(absl::StrCat("server ", id.value(), " at ", channel.hello.self.peer_address));
     return Advance(lifecycle::Event::kEnsembleFound);
   }
-  const bool listens = founders.members.size() == 1 && !restored &&
-                       ctx_.now() < ctx_.started + lifecycle::kLoneFounderWait;
-  // A server that is claimed still records the other founders. If it has merely got the address of
-  // another ensemble's member, they are not claimed, and elect a leader that it follows. If it has
-  // lost its data, they are claimed as well, or know its earlier storage id.
-  if (listens || ctx_.guesses->IsClaimed(ctx_.options) || !ctx_.life->MayForm(ctx_.now()) ||
-      !forming()->Complete())
-    return;
+  if (!ctx_.life->MayForm(ctx_.now()) || !forming()->Complete()) return;
   forming()->SetComplete();
   ctx_.raft.PersistFormation(ctx_.now(), forming()->state());
   ctx_.raft.SetInitialMembership(ctx_.now(), forming()->state().members);

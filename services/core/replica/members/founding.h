@@ -51,7 +51,6 @@ class Founding {
   // Ends the formation if it is complete, or if a connected server shows that the ensemble exists
   // already. Does nothing unless the ensemble is forming.
   void FormIfComplete();
-  base::Instant next_deadline() const;
   // Lets this server take part in the formation up to the time `until`.
   void Permit(base::Instant until);
   // Makes this server a member if the applied membership has it in its final role.

@@ -104,6 +104,10 @@ void MembershipChanges::Execute(Origin origin, const io::AddMember& add) {
     return ReplyOnceApplied(origin, std::move(error));
   }
   if (origin.id == 0 && peers_.WasRemoved(add.member)) return;
+  if (!ctx_.options.has_peer_port) {
+    return Reply(origin, {.reason = Reason::kInvalidArgument,
+                          .detail = "this server has no peer port: restart it with --listen-peer"});
+  }
   if (next.members.size() >= model::kMembersMax) {
     Reply(origin,
           {.reason = Reason::kInvalidArgument,

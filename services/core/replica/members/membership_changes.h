@@ -41,7 +41,7 @@ class MembershipChanges {
   // Executes the operations that had to wait, if the leader is ready and has the state by now.
   void ExecuteDeferred();
   void OnMembershipApplied(model::Revision revision);
-  // Adds servers that ask to join as learners, updates members whose addresses or versions have
+  // Adds servers that may join as learners, updates members whose addresses or versions have
   // changed, replaces those that have lost their data, and promotes those that are to become
   // voters. One change at a time, each in a log entry of its own.
   void FollowAnnouncements();

@@ -156,14 +156,9 @@ void PeerDirectory::OnRefused(const io::PeerRefused& refused) {
 
 // --- Incoming channels ------------------------------------------------------------------------
 
-void PeerDirectory::OnClaim(model::ClusterId cluster) {
-  using Claim = lifecycle::Guesses::Claim;
-  const Claim claim = ctx_.guesses.Mutable().OnClaim(ctx_.view(), cluster);
-  if (claim == Claim::kIgnored) return;
-  if (claim == Claim::kStore && ctx_.observer.on_claimed) ctx_.observer.on_claimed(cluster);
-  if (const std::string why = ctx_.guesses->ReasonToStop(ctx_.view()); !why.empty()) {
-    return ctx_.Stop(base::ExitStatus::kWrongData, why);
-  }
+void PeerDirectory::OnOtherEnsemble(model::ClusterId cluster) {
+  if (ctx_.state.origin().is_restored || !ctx_.raft.membership().members.empty()) return;
+  ctx_.known_ensembles.Mutable().OnRefused(cluster);
   if (!ctx_.raft.leader()) AskForVouchers();
 }
 
@@ -184,7 +179,7 @@ void PeerDirectory::PublishLike(const model::Membership& members) {
 }
 
 void PeerDirectory::AskForVouchers() {
-  if (ctx_.guesses.Mutable().TakeOutdatedAnswers()) call_again_ = update_peers_ = true;
+  if (ctx_.known_ensembles.Mutable().TakeOutdatedAnswers()) call_again_ = update_peers_ = true;
 }
 
 bool PeerDirectory::FollowsOtherThan(model::ClusterId cluster) const {
@@ -201,7 +196,8 @@ bool PeerDirectory::CheckEnsembleOf(const io::PeerHello& caller) {
   // Raft terms of different ensembles.
   if (FollowsOtherThan(caller.cluster)) return false;
   const model::ClusterId own = ctx_.state.cluster();
-  if (own ? !caller.cluster || caller.cluster == own : ctx_.guesses->Accepts(ctx_.view(), caller))
+  if (own ? !caller.cluster || caller.cluster == own
+          : ctx_.known_ensembles->Accepts(ctx_.view(), caller))
     return true;
   const std::vector<io::ChannelId> ids = channels_.all().at(caller.id).ids;
   for (const io::ChannelId id : ids) {
@@ -224,7 +220,7 @@ bool PeerDirectory::MayInstall(const machine::Machine& snapshot) const {
   }
   if (!ctx_.raft.term()) return false;
   return !cluster || ctx_.state.origin().is_restored ||
-         ctx_.guesses->Accepts(ctx_.options, cluster);
+         ctx_.known_ensembles->Accepts(ctx_.options, cluster);
 }
 
 lifecycle::Caller PeerDirectory::CallerOf(const io::PeerHello& hello) const {
@@ -240,7 +236,7 @@ lifecycle::Caller PeerDirectory::CallerOf(const io::PeerHello& hello) const {
 }
 
 std::optional<Verdict> PeerDirectory::CheckHello(const io::PeerHello& hello) {
-  Verdict verdict = JudgeHello(ctx_.view(), *ctx_.guesses, CallerOf(hello));
+  Verdict verdict = JudgeHello(ctx_.view(), *ctx_.known_ensembles, CallerOf(hello));
   if (verdict.kind != Verdict::Kind::kAccepted) return verdict;
   if (!ctx_.IsMember(hello) ||
       ctx_.raft.PeerStarted(ctx_.now(), hello.id, hello.start, hello.term, hello.last)) {
@@ -285,11 +281,11 @@ void PeerDirectory::OnOpened(io::PeerOpened opened) {
   if (hello.id == ctx_.raft.leader() && FollowsOtherThan(hello.cluster)) {
     return refuse("this server follows a leader with the caller's id in another ensemble");
   }
-  const Verdict verdict = JudgeHello(ctx_.view(), *ctx_.guesses, CallerOf(hello));
+  const Verdict verdict = JudgeHello(ctx_.view(), *ctx_.known_ensembles, CallerOf(hello));
   switch (verdict.kind) {
     case Verdict::Kind::kOtherEnsemble:
       refuse(verdict.detail);
-      if (!is_of_same_line) OnClaim(hello.cluster);
+      if (!is_of_same_line) OnOtherEnsemble(hello.cluster);
       return;
     case Verdict::Kind::kFoundedAgain:
       if (ctx_.raft.membership().Find(hello.id) != nullptr)
@@ -355,7 +351,7 @@ void PeerDirectory::OpenChannel(io::PeerOpened opened) {
     return;
   }
   const model::ServerId peer = opened.hello.id;
-  ctx_.guesses.Mutable().OnAccepted(ctx_.view(), opened.hello);
+  ctx_.known_ensembles.Mutable().OnAccepted(ctx_.view(), opened.hello);
   // A member may not know yet that it was added, and still ask to join. If it is removed later,
   // that Hello must not count as a new request.
   if (ctx_.IsMember(opened.hello)) opened.hello.joins = false;
@@ -467,13 +463,20 @@ std::vector<model::Member> PeerDirectory::Joiners() const {
   if (ctx_.raft.membership().members.empty()) return joiners;
   for (const auto& [id, channel] : channels_.all()) {
     if (ctx_.raft.membership().Find(id) != nullptr ||
-        !AsksToJoin(ctx_.view(), CallerOf(channel.hello)))
+        !MayJoin(ctx_.view(), CallerOf(channel.hello)))
       continue;
     model::Member& joiner = joiners.emplace_back(channel.hello.self);
     joiner.id = id;
     joiner.storage = channel.hello.storage;
     joiner.becomes_voter = channel.hello.wants_vote;
     if (joiner.becomes_voter) joiner.role = model::Member::Role::kLearner;
+    // A line of zoo.cfg admits whoever runs at its address, which FindServerOf finds out.
+    const model::Member* const line = ctx_.options.configured_members.Find(id);
+    if (line != nullptr && !channel.hello.has_certificate && !IsInvited(id) &&
+        !base::SameAddress(line->peer_address, joiner.peer_address)) {
+      joiner.peer_address = line->peer_address;
+      joiner.storage = {};
+    }
   }
   return joiners;
 }
@@ -495,15 +498,18 @@ void PeerDirectory::OnNonMemberAnswered(model::ServerId id) {
   ReviewSoon();
 }
 
-// A member that is to become a voter and has no storage id yet is not given to just any server with
-// its id. That server must ask to join, or have answered at the member's address.
+// A member that has no storage id yet is not given to just any server with its id. That server must
+// have answered at the member's address. It may instead name that address, to which the data then
+// goes, or have a peer's certificate; for a member that is to vote, it must then also ask to join.
 const io::PeerHello* PeerDirectory::FindServerOf(const model::Member& member) const {
   const auto found = channels_.all().find(member.id);
   if (found == channels_.all().end()) return nullptr;
   const io::PeerHello& hello = found->second.hello;
-  const bool fits = member.storage
-                        ? member.storage == hello.storage
-                        : !member.becomes_voter || hello.joins || found->second.has_address;
+  if (member.storage) return member.storage == hello.storage ? &hello : nullptr;
+  const bool is_meant =
+      hello.has_certificate || base::SameAddress(hello.self.peer_address, member.peer_address);
+  const bool fits =
+      found->second.has_address || (is_meant && (!member.becomes_voter || hello.joins));
   return fits ? &hello : nullptr;
 }
 

@@ -57,7 +57,7 @@ class PeerDirectory {
   // After such a change, gives the adapter the new Hello and the servers to connect to.
   void UpdatePeers();
   void OnAnswered(const io::PeerReady& answer) {
-    ctx_.guesses.Mutable().OnAnswered(ctx_.view(), answer);
+    ctx_.known_ensembles.Mutable().OnAnswered(ctx_.view(), answer);
   }
   void OnRefused(const io::PeerRefused& refused);
 
@@ -76,7 +76,7 @@ class PeerDirectory {
   // Calls the listed servers again if one of them has answered that it belongs to no ensemble. It
   // may belong to one by now.
   void AskForVouchers();
-  void Vouch(model::ClusterId cluster) { ctx_.guesses.Mutable().Vouch(cluster); }
+  void Vouch(model::ClusterId cluster) { ctx_.known_ensembles.Mutable().Vouch(cluster); }
   // Accepts or refuses each caller whose probation (probation.h) has been decided.
   void EndProbations();
   // For a leader: tells Raft which start of each member is connected.
@@ -94,14 +94,13 @@ class PeerDirectory {
   // That is so once a second, and after ReviewSoon.
   bool TakeReview();
   void ReviewSoon() { next_review_ = ctx_.now(); }
-  // The connected servers that ask to become members.
+  // The connected servers that may become members (lifecycle::MayJoin).
   std::vector<model::Member> Joiners() const;
   // Returns true if the server was removed, and so must not be added just because it asks.
   bool WasRemoved(const model::Member& server) const {
     return retired_.Has(server.storage) && !IsInvited(server.id);
   }
-  // For a leader: if a server with this id connects within the next few seconds, it counts as
-  // asking to join.
+  // For a leader: if a server with this id connects within the next few seconds, it may join.
   void Invite(model::ServerId id);
   // For a leader: notes that a server that is not a member has answered a heartbeat. This proves
   // that it runs at the address of the member with its id.
@@ -131,7 +130,7 @@ class PeerDirectory {
   // Called when a caller was refused because it belongs to another ensemble, `cluster`. Servers
   // call the members of their ensemble, so `cluster` most likely has a member with this server's id
   // and address.
-  void OnClaim(model::ClusterId cluster);
+  void OnOtherEnsemble(model::ClusterId cluster);
   // Returns true if this server belongs to no ensemble yet, and has recently heard from a leader
   // whose ensemble is not `cluster`.
   bool FollowsOtherThan(model::ClusterId cluster) const;

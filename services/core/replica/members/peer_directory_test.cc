@@ -92,10 +92,11 @@ TEST_F(PeerDirectoryTest, LeaderRefusesAMemberWithAnotherDataDirectory) {
   EXPECT_EQ(network_.refused[0].second, io::Refusal::kWrongStorage);
 }
 
-TEST_F(PeerDirectoryTest, JoinersAreThoseWhoAskAndAreNoMembers) {
-  for (const uint64_t id : {2u, 7u, 8u}) {
+TEST_F(PeerDirectoryTest, JoinersAreThoseWhoAskWithACertificateAndAreNoMembers) {
+  for (const uint64_t id : {2u, 7u, 8u, 9u}) {
     io::PeerHello hello = HelloOf(id);
     hello.joins = id != 8;
+    hello.has_certificate = id != 9;
     peers_.OnOpened({io::ChannelId(id), hello});
   }
   EXPECT_EQ(peers_.Joiners(), std::vector<model::Member>{MemberOf(7)});

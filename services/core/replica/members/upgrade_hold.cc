@@ -8,7 +8,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "model/machine_version.h"
-#include "model/upgrade_hold.h"
 
 namespace pando::replica {
 namespace {
@@ -44,7 +43,6 @@ uint32_t CommonVersion(const model::Membership& membership) {
 }
 
 void ApplyUpgradeHold(const Context& ctx, model::Membership* next) {
-  if (!model::AnyHoldsUpgrades(*next)) return;
   uint32_t reached = ctx.ReachedVersion();
   // Servers that take over from ZooKeeper all begin with this version, whatever their binaries
   // support, and one that has never started keeps it. No release ends with it, so the way back

@@ -14,12 +14,11 @@ namespace pando::migration {
 
 // What zoo.cfg does not say.
 struct ConfigurationOptions {
-  std::string data_dir;         // Pando's; empty: "pando" in ZooKeeper's
-  std::string host;             // takes the place of 0.0.0.0 in a line server.N
-  std::string jaas_file;        // empty: that of the JVM's options, if they have one
-  std::string release;          // of ZooKeeper, such as "3.4.14"; empty: 3.5 or newer
-  bool has_plain_port = false;  // the operator has given listen-zookeeper
-  bool is_manual = true;        // false for a takeover, which needs no warnings about its own steps
+  std::string data_dir;   // Pando's; empty: "pando" in ZooKeeper's
+  std::string host;       // takes the place of 0.0.0.0 in a line server.N
+  std::string jaas_file;  // empty: that of the JVM's options, if they have one
+  std::string release;    // of ZooKeeper, such as "3.4.14"; empty: 3.5 or newer
+  bool is_manual = true;  // false for a takeover, which needs no warnings about its own steps
 };
 
 struct Configuration {

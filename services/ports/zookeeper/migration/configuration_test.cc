@@ -108,6 +108,7 @@ class ConfigurationTest : public ::testing::Test {
 TEST_F(ConfigurationTest, CarriesAnEnsemble) {
   EXPECT_EQ(Settings("tickTime=2000\ninitLimit=5\nclientPort=2181\nreconfigEnabled=true\n"
                      "4lw.commands.whitelist=ruok, mntr\njute.maxbuffer=0x200000\n"
+                     "admin.enableServer=true\n"
                      "server.1=a:2888:3888\nserver.2=b:2888:3888\nserver.3=c:2888:3888"),
             (Strings{{"id", "2"},
                      {"data-dir", "/zk/pando"},
@@ -149,15 +150,15 @@ TEST_F(ConfigurationTest, ReadsTheDynamicFileAlsoBesideACopy) {
 
 TEST_F(ConfigurationTest, ServersOfOneMachineGetPortsOfTheirOwn) {
   EXPECT_THAT(Settings("server.1=localhost:2888:3888\nserver.2=127.0.0.1:2889:3889"),
-              IsSupersetOf(Strings{{"listen-client", "127.0.0.1:7410"},
-                                   {"listen-http", "127.0.0.1:7412"},
-                                   {"listen-zookeeper", "127.0.0.1:7413"}}));
+              IsSupersetOf(
+                  Strings{{"listen-client", "127.0.0.1:7410"}, {"listen-http", "127.0.0.1:7412"}}));
 }
 
 TEST_F(ConfigurationTest, ReplacesIdsAndHostsThatPandoCannotHave) {
   id_ = 0;
   EXPECT_THAT(
-      Settings("clientPort=1\nserver.0=0.0.0.0:2:3\nserver.1=b:2:3\nserver.70000=c:2:3"),
+      Settings("clientPort=1\nadmin.enableServer=false\n"
+               "server.0=0.0.0.0:2:3\nserver.1=b:2:3\nserver.70000=c:2:3"),
       IsSupersetOf(Strings{
           {"id", "2"}, {"listen-peer", "0.0.0.0:2"}, {"initial-cluster", "2=here:2,1=b:2,3=c:2"}}));
   EXPECT_THAT(result_.WarningsAndDifferences(),
@@ -293,14 +294,24 @@ TEST_F(ConfigurationTest, AStandaloneServerOpensNoPortForOtherServers) {
   EXPECT_TRUE(result_.replaced.has_open_quorum_port);
 }
 
-TEST_F(ConfigurationTest, ThePlainPortNeedsACertificateIfZooKeeperHasNoSuchPort) {
-  const std::string tls =
-      "secureClientPort=2281\nssl.trustStore.location=ca.pem\nssl.keyStore.location=own.pem\n";
-  EXPECT_THAT(Settings(tls), Contains(Pair("require-auth", "x509")));
-  EXPECT_THAT(Settings(tls + "clientPort=2181"), Not(Contains(Key("require-auth"))));
-  EXPECT_THAT(Settings(tls + "ssl.clientAuth=none"), Not(Contains(Key("require-auth"))));
-  options_.has_plain_port = true;
-  EXPECT_THAT(Settings(tls), Not(Contains(Key("require-auth"))));
+TEST_F(ConfigurationTest, ThereIsNoPlainPortIfZooKeeperHasNone) {
+  EXPECT_THAT(
+      Settings(
+          "secureClientPort=2281\nssl.trustStore.location=ca.pem\nssl.keyStore.location=own.pem\n"),
+      Contains(Pair("listen-zookeeper", "none")));
+}
+
+TEST_F(ConfigurationTest, TheAdminServerNeedsASettingOrAReleaseThatHasIt) {
+  const auto opens = Contains(Key("listen-zookeeper-admin"));
+  EXPECT_THAT(Settings(""), Not(opens));
+  EXPECT_THAT(result_.warnings, Contains(HasSubstr("admin.enableServer=true")));
+  EXPECT_THAT(Settings("admin.serverPort=8081"), opens);
+  options_.release = "3.9.5";
+  EXPECT_THAT(Settings(""), opens);
+  EXPECT_THAT(Settings("admin.enableServer=false"), Not(opens));
+  options_.release = "3.10";
+  EXPECT_THAT(Settings("admin.serverPort=8081"), Not(opens));
+  EXPECT_THAT(Settings("admin.enableServer=true"), opens);
 }
 
 TEST_F(ConfigurationTest, CarriesTheReadOnlyMode) {
@@ -310,7 +321,7 @@ TEST_F(ConfigurationTest, CarriesTheReadOnlyMode) {
 
 TEST_F(ConfigurationTest, KeepsWildcardsClosedToIpv6IfJavaDoes) {
   variables_["JVMFLAGS"] = "-Djava.net.preferIPv4Stack=true";
-  EXPECT_THAT(Settings("clientPort=2181\nquorumListenOnAllIPs=true\n"
+  EXPECT_THAT(Settings("clientPort=2181\nquorumListenOnAllIPs=true\nadmin.enableServer=true\n"
                        "server.1=a:2888:3888\nserver.2=b:2888:3888"),
               IsSupersetOf(Strings{{"listen-zookeeper", "[::ffff:0.0.0.0]:2181"},
                                    {"listen-zookeeper-admin", "[::ffff:0.0.0.0]:8080"},

@@ -101,6 +101,22 @@ absl::Status ConvertMembers(const ZooServer& own, Draft* draft) {
   return absl::OkStatus();
 }
 
+// ZooKeeper 3.5 to 3.9 runs its AdminServer by default, and 3.10 does not. If the release is not
+// known, only a setting of the AdminServer shows that someone wants it.
+bool HasAdminServer(Draft* draft) {
+  ZooConfig& from = draft->from;
+  if (from.Find("admin.enableServer") != nullptr)
+    return from.TakeFlag("admin.enableServer") && !draft->IsRelease34();
+  const std::string release = draft->options.release + ".";
+  if (release != ".") return release[2] >= '5' && release[3] == '.';
+  if (from.Find("admin.serverPort") != nullptr || from.Find("admin.serverAddress") != nullptr)
+    return true;
+  draft->Warn(
+      "the AdminServer is off, as in ZooKeeper 3.10: if monitors or probes use its port 8080, set "
+      "admin.enableServer=true, and otherwise admin.enableServer=false");
+  return false;
+}
+
 void ConvertPorts(Draft* draft) {
   ZooConfig& from = draft->from;
   const ZooServer* const own = from.own();
@@ -110,10 +126,7 @@ void ConvertPorts(Draft* draft) {
   std::optional<base::Address> client = from.TakeAddress("clientPortAddress", "clientPort");
   if (own != nullptr && own->client) client = own->client;
   draft->to.replaced.client = client;
-  if (!client) {
-    draft->Warn("there is no clientPort, so the port without TLS is open only to this machine");
-  }
-  draft->Set("listen-zookeeper", ForFamilyOf(own, client.value_or(local(3))).ToString());
+  draft->Set("listen-zookeeper", client ? ForFamilyOf(own, *client).ToString() : "none");
   // Curator replaces its connection string by the addresses in /zookeeper/config, if that has any.
   // That of a standalone ZooKeeper is empty.
   if (draft->is_standalone && own != nullptr) draft->to.replaced.servers.front().client.reset();
@@ -133,7 +146,7 @@ void ConvertPorts(Draft* draft) {
     http = from.TakeAddress("metricsProvider.httpHost", "metricsProvider.httpPort",
                             provider != nullptr ? kPrometheusPort : 0);
   }
-  if (from.TakeFlag("admin.enableServer", /*if_missing=*/true) && !draft->IsRelease34()) {
+  if (HasAdminServer(draft)) {
     const std::optional<base::Address> admin =
         from.TakeAddress("admin.serverAddress", "admin.serverPort", kAdminServerPort);
     if (admin) draft->Set("listen-zookeeper-admin", ForFamilyOf(own, *admin).ToString());
@@ -151,7 +164,7 @@ absl::Status ConvertEnsemble(Draft* draft) {
   draft->is_standalone =
       own == nullptr || (draft->from.servers().size() == 1 &&
                          draft->from.TakeFlag("standaloneEnabled", /*if_missing=*/true));
-  // Whoever reaches a peer port without TLS can join, and gets the whole tree.
+  // A standalone ZooKeeper has no quorum port.
   if (draft->is_standalone) draft->Set("listen-peer", "none");
   if (own == nullptr) {
     const int64_t id = draft->from.server().id;

@@ -220,15 +220,6 @@ void ConvertSasl(Draft* draft) {
   }
 }
 
-// Pando has a port without TLS even if ZooKeeper has none. It must not admit local clients without
-// the certificate that they have needed so far.
-void GuardAddedPlainPort(Draft* draft) {
-  const bool is_guarded = std::ranges::any_of(
-      draft->to.settings, [](const auto& setting) { return setting.name == "require-auth"; });
-  if (is_guarded || draft->to.replaced.client || draft->options.has_plain_port) return;
-  draft->Set("require-auth", "x509");
-}
-
 void ConvertRequiredSchemes(bool has_certificates, Draft* draft) {
   ZooConfig& from = draft->from;
   std::string key = "sessionRequireClientSASLAuth";
@@ -268,7 +259,6 @@ void ConvertSecurity(Draft* draft) {
   ConvertDigests(draft);
   ConvertSasl(draft);
   ConvertRequiredSchemes(has_certificates, draft);
-  if (has_certificates) GuardAddedPlainPort(draft);
   // ZooKeeper gives its whole tree only to its superusers and to those who can read its files, but
   // it tells everyone its status.
   draft->Set("admin-credential", "on");
