@@ -301,7 +301,7 @@ class CostedLog {
       }
     };
     for (const model::Operation& each : transaction->then_operations) std::visit(note, each);
-    return !admission::IsAcceptedOnFullDisk(command.body);
+    return previous != nullptr || !admission::IsAcceptedOnFullDisk(command.body);
   }
 
   // A node that is touched costs as much as its path. Each ACL of the state may be evaluated once,

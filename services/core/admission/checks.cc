@@ -14,12 +14,12 @@
 #include "acl/membership.h"
 #include "acl/permission.h"
 #include "acl/scheme.h"
+#include "admission/session_room.h"
 #include "machine/command_traits.h"
 #include "machine/operation_traits.h"
 #include "machine/versions.h"
 #include "model/admin_records.h"
 #include "model/limits.h"
-#include "model/memory.h"
 #include "model/path.h"
 #include "model/usage.h"
 #include "model/zookeeper.h"
@@ -197,24 +197,26 @@ uint64_t GrowthToReserve(const model::Command& command, const Admitted& admitted
   const uint64_t bound = 2 * admitted.bytes;
   const bool bound_will_do =
       admitted.has_only_sets && LongestBranch(command.body) > 1 &&
-      machine.counts().tree_bytes + budget.reserved_bytes + bound <= budget.bytes_max / 2;
+      machine.tree_bytes() + budget.reserved_bytes + bound <= budget.bytes_max / 2;
   return bound_will_do ? bound : machine.GrowthOf(command);
 }
 
-// True if the command adds to the memory of sessions: it opens one, or its reply is kept in
-// addition to others that the client does not acknowledge.
-bool GrowsSessions(const model::Command& command, const session::Session* session) {
-  if (std::holds_alternative<model::OpenSession>(command.body)) return true;
-  if (session == nullptr || std::holds_alternative<model::CloseSession>(command.body)) return false;
-  return !session->kept.empty() && command.first_outstanding <= session->kept.begin()->first;
+// The administrators must be able to shut a client out however full the tree is. Only they may
+// change their records, which include the withdrawals (CheckAdminRecord).
+bool IsExemptFromTreeLimit(const model::Command& command, const Admitted& admitted) {
+  return admitted.changes_admin_record ||
+         (acl::IsSuper(command.identities) && IsAcceptedOnFullDisk(command.body));
 }
 
-// Clients need sessions in order to delete nodes, so sessions have room beyond the limit.
-Error CheckMemory(const model::Command& command, const machine::Machine& machine, TreeBudget budget,
-                  uint64_t growth) {
+Error CheckMemory(const model::Command& command, const machine::Machine& machine,
+                  const TreeBudget& budget, Admitted* admitted) {
   if (budget.bytes_max == 0) return {};
-  const machine::Machine::Counts counts = machine.counts();
-  if (counts.tree_bytes + budget.reserved_bytes + growth <= budget.bytes_max) return {};
+  if (std::holds_alternative<model::OpenSession>(command.body)) {
+    if (Error error = CheckSessionCount(command, machine, budget); !error.ok()) return error;
+  }
+  const uint64_t bytes = machine.tree_bytes() + budget.reserved_bytes;
+  const uint64_t growth = admitted->growth;
+  if (bytes + growth <= budget.bytes_max || IsExemptFromTreeLimit(command, *admitted)) return {};
   const session::Session* session =
       command.request ? machine.FindSession(command.session) : nullptr;
   // A retry of a request that was applied must get its reply, not a refusal.
@@ -224,29 +226,29 @@ Error CheckMemory(const model::Command& command, const machine::Machine& machine
   // grows the tree after all. So that a client cannot grow the tree without bound in this way, such
   // transactions pass only until the tree is a quarter over its limit.
   const uint64_t ceiling = std::max(budget.bytes_max, budget.initial_bytes) + budget.bytes_max / 4;
-  if (growth > 0 &&
-      (counts.tree_bytes + budget.reserved_bytes > ceiling || !machine.FreesWhatItAdds(command))) {
-    return {.reason = Reason::kQuotaExceeded,
-            .detail = absl::StrCat("the tree is at its memory limit: it takes ",
-                                   counts.tree_bytes + budget.reserved_bytes, " of ",
-                                   budget.bytes_max, " bytes, and this write adds ", growth,
-                                   "; delete nodes, or give the servers more memory "
-                                   "(--max-tree-bytes)"),
-            .limit = model::LimitKind::kTreeSize};
+  if (growth > 0 && (bytes > ceiling || !machine.FreesWhatItAdds(command))) {
+    if (budget.reserve != nullptr) {
+      admitted->reserve_of =
+          budget.reserve->TenantWithRoom(command, growth, machine, budget.bytes_max);
+    }
+    if (!admitted->reserve_of) {
+      return {.reason = Reason::kQuotaExceeded,
+              .detail = absl::StrCat("the tree is at its memory limit: it takes ", bytes, " of ",
+                                     budget.bytes_max, " bytes, and this write adds ", growth,
+                                     "; delete nodes, or give the servers more memory "
+                                     "(--max-tree-bytes)"),
+              .limit = model::LimitKind::kTreeSize};
+    }
   }
-  const uint64_t session_bytes_max = model::BufferBytesMax(SIZE_MAX, budget.bytes_max);
-  if (counts.session_bytes > session_bytes_max && GrowsSessions(command, session) &&
-      !acl::IsSuper(command.identities)) {
-    // On this reason the ZooKeeper port lets the client show that it is an administrator.
-    const auto* open = std::get_if<model::OpenSession>(&command.body);
-    const bool of_zookeeper = open != nullptr && open->protocol == model::Protocol::kZooKeeper;
-    return {.reason = of_zookeeper ? Reason::kQuotaExceeded : Reason::kOverloaded,
-            .detail =
-                absl::StrCat("the tree is at its memory limit, and sessions take more than ",
-                             session_bytes_max, " bytes of it: close sessions, or try again later"),
-            .limit = model::LimitKind::kSessions};
-  }
-  return {};
+  return CheckSessionMemory(command, machine, budget);
+}
+
+// A server writes the withdrawals with a transaction whose last operation sets their node.
+bool IsWithdrawal(const model::CommandBody& body) {
+  const auto* transaction = std::get_if<model::Transaction>(&body);
+  if (transaction == nullptr || transaction->then_operations.empty()) return false;
+  const auto* set = std::get_if<model::Set>(&transaction->then_operations.back());
+  return set != nullptr && set->path == model::kWithdrawalsPath;
 }
 
 }  // namespace
@@ -255,6 +257,7 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
             TreeBudget budget, Admitted* admitted) {
   Admitted unwanted;
   if (admitted == nullptr) admitted = &unwanted;
+  *admitted = {};
   if (Error error = CheckCounts(command.body); !error.ok()) return error;
   if (std::holds_alternative<model::FinalizeMove>(command.body) && !machine.move()) {
     if (!machine.cluster()) return NoEnsembleYet();
@@ -264,7 +267,7 @@ Error Admit(const model::Command& command, size_t value_bytes_max, const machine
   if (Error error = CheckOperations(command, value_bytes_max, machine, admitted); !error.ok())
     return error;
   admitted->growth = GrowthToReserve(command, *admitted, machine, budget);
-  return CheckMemory(command, machine, budget, admitted->growth);
+  return CheckMemory(command, machine, budget, admitted);
 }
 
 Error CheckAdminRecord(const model::Command& command, const model::Acl& administrators) {
@@ -284,7 +287,7 @@ bool IsAcceptedOnFullDisk(const model::CommandBody& body) {
   ForEachPart(body, [&]<class T>(const T& part) {
     accepted = accepted && Traits<T>::IsAcceptedOnFullDisk(part);
   });
-  return accepted;
+  return accepted || IsWithdrawal(body);
 }
 
 void DropRepeatedAclEntries(model::CommandBody* body) {

@@ -6,8 +6,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <variant>
 
+#include "admission/tree_reserve.h"
 #include "machine/machine.h"
 #include "model/command.h"
 #include "model/reply.h"
@@ -21,6 +23,7 @@ struct TreeBudget {
   // The size of the tree when the limit was set. It exceeds `bytes_max` if the limit was lowered
   // below the tree's size.
   uint64_t initial_bytes = 0;
+  const TreeReserve* reserve = nullptr;  // null: no tenant has room beyond the limit
 };
 
 // What the caller of Admit needs to know about an admitted command. Admit collects these facts in
@@ -28,6 +31,8 @@ struct TreeBudget {
 struct Admitted {
   uint64_t growth = 0;  // The caller reserves this much of the tree until the command is applied.
   size_t bytes = 0;     // This is about the command's size in memory.
+  // If the growth takes a tenant's share of the TreeReserve, this is that tenant.
+  std::optional<model::NamespaceId> reserve_of;
   bool returns_data = false;  // The reply may carry data of nodes.
   bool may_repeat_acl_entries = false;
   bool changes_admin_record = false;
@@ -46,9 +51,9 @@ model::Error Admit(const model::Command& command, size_t value_bytes_max,
 // parent's ACL decides who may create or delete the node.
 model::Error CheckAdminRecord(const model::Command& command, const model::Acl& administrators);
 
-// Returns true for what clients need in order to connect and to free space: the commands of
-// sessions, deletes, and transactions that write nothing else. Also for a revoke and for the
-// removal of a namespace.
+// Returns true for what clients need in order to connect, to free space and to shut others out: the
+// commands of sessions, deletes, changes of ACLs, and transactions that write nothing else. Also
+// for a revoke, a withdrawal and the removal of a namespace.
 bool IsAcceptedOnFullDisk(const model::CommandBody& body);
 
 // Keeps the repetitions in ACLs out of the log. Does not change what the command does.

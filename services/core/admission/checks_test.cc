@@ -13,6 +13,7 @@
 #include "codec/record.h"
 #include "model/limits.h"
 #include "model/machine_version.h"
+#include "model/withdrawal.h"
 
 namespace pando::admission {
 namespace {
@@ -184,17 +185,20 @@ TEST_F(AdmissionTest, LeavesInvalidPathsToTheMachine) {
   EXPECT_EQ(ReasonFor(model::Create{.path = "a", .create_parents = true}), Reason::kOk);
 }
 
-TEST_F(AdmissionTest, FullDiskAcceptsSessionsAndDeletes) {
+TEST_F(AdmissionTest, FullDiskAcceptsSessionsAndWritesThatProtect) {
   model::Transaction transaction{.then_operations = {model::Delete{"/a"}, model::Check{"/b"}},
                                  .else_operations = {model::Get{"/a"}}};
   for (const model::CommandBody& body : std::vector<model::CommandBody>{
            model::OpenSession{}, model::AttachSession{}, model::ReattachSession{},
-           model::CloseSession{}, model::ExpireSessions{}, model::Delete{}, transaction}) {
+           model::CloseSession{}, model::ExpireSessions{}, model::Delete{}, model::SetAcl{},
+           transaction,
+           model::Transaction{
+               .then_operations = {model::Set{std::string(model::kWithdrawalsPath)}}}}) {
     EXPECT_TRUE(IsAcceptedOnFullDisk(body)) << body.index();
   }
   transaction.else_operations.emplace_back(model::Set{});
-  for (const model::CommandBody& body : std::vector<model::CommandBody>{
-           model::Create{}, model::Set{}, model::SetAcl{}, transaction}) {
+  for (const model::CommandBody& body :
+       std::vector<model::CommandBody>{model::Create{}, model::Set{}, transaction}) {
     EXPECT_FALSE(IsAcceptedOnFullDisk(body)) << body.index();
   }
 }

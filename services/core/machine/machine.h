@@ -180,6 +180,9 @@ class Machine {
     model::LastBackup last_backup;
   };
   Counts counts() const;
+  // These are two of the Counts, for callers that need them at every command.
+  uint64_t tree_bytes() const { return state_.heap_bytes(); }
+  uint64_t session_bytes() const { return state_.session_bytes(); }
 
  private:
   void Begin(model::Revision revision);

@@ -52,7 +52,8 @@ concept HasOperationTraits = requires(const T& operation, const State& state, mo
   // True if the result may carry the data of a node.
   Traits<T>::kReturnsData;
   Traits<T>::ScopeOf(operation);
-  // True if the operation stores nothing new, so that clients can use it to free space.
+  // True if the operation stores no new data, so that clients can use it to free space or to shut
+  // others out.
   Traits<T>::IsAcceptedOnFullDisk(operation);
   // True if the operation would let one of ZooKeeper's own nodes (IsZooKeepersOwn) disappear. Only
   // the superuser may do that.
@@ -156,7 +157,7 @@ struct Traits<model::SetAcl> {
   static constexpr auto kExpectedAclVersion = &T::expected_acl_version;
   static constexpr bool kReturnsData = false;
   static Scope ScopeOf(const T& set) { return {.subtree = set.recursive}; }
-  static bool IsAcceptedOnFullDisk(const T&) { return false; }
+  static bool IsAcceptedOnFullDisk(const T&) { return true; }
   static bool TakesZooKeepersNodes(const T&) { return false; }
   static uint64_t Cost(const T& set, const State& state, model::Usage* written) {
     model::Usage usage = set.recursive ? state.tree().UsageOf(set.path)

@@ -155,6 +155,9 @@ void Applier::Finish(const model::Entry& entry, machine::Applied&& applied,
   if (!ctx_.state.namespaces().empty() && command != nullptr && applied.effective) {
     ChargeNamespace(*command, applied.reply, applied.changes != nullptr);
   }
+  // The entries that a starting server replays were admitted under a limit that it does not know.
+  ctx_.reserve.OnApplied(ctx_.state.machine(), applied.changes.get(),
+                         ctx_.serving->readable() ? parts_.storage.tree_bytes_max() : 0);
   if (ctx_.observer.on_changes && applied.changes) ctx_.observer.on_changes(applied.changes);
   parts_.storage.Write(entry, std::move(applied.delta), std::move(applied.changes));
   UpdateRefusals();
@@ -224,6 +227,7 @@ void Applier::OnMembershipApplied(model::Revision revision) {
 void Applier::OnInstalled() {
   while (!committed_.empty() && committed_.front()->index <= ctx_.state.applied()) TakeNextEntry();
   long_command_.reset();
+  ctx_.reserve.Reset(ctx_.state.machine());
 }
 
 }  // namespace pando::replica

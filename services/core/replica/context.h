@@ -17,6 +17,7 @@
 #include "absl/container/btree_map.h"
 #include "absl/container/btree_set.h"
 #include "admission/rate_limiter.h"
+#include "admission/tree_reserve.h"
 #include "base/exit.h"
 #include "base/rng.h"
 #include "base/time.h"
@@ -166,6 +167,7 @@ class Context {
   Joins joins;
   RecentLoad load;
   admission::RateLimiter limiter;
+  admission::TreeReserve reserve;
 
  private:
   // The event loop sets the time and begins the shutdown.

@@ -230,8 +230,10 @@ inline Error Requests::CheckDisk(const model::CommandBody& body) const {
   const model::Command& command = *checked;
   if (tree_budget_.bytes_max != storage_.tree_bytes_max() || !ctx_.serving->readable()) {
     tree_budget_ = {.bytes_max = storage_.tree_bytes_max(),
-                    .initial_bytes = ctx_.state.machine().counts().tree_bytes};
+                    .initial_bytes = ctx_.state.machine().tree_bytes(),
+                    .reserve = &ctx_.reserve};
   }
+  ctx_.reserve.ForgetApplied(pending_.first_number());
   tree_budget_.reserved_bytes = pending_.growth();
   // An administrator needs a session in order to make room.
   if (Error error = admission::Admit(
@@ -298,6 +300,9 @@ void Requests::OnCommand(model::Command&& command, base::Instant deadline, Respo
   if (about_session) session_limits_.OnAdmitted(command, ctx_.state.machine(), pending_);
   if (deadline == base::kNever && arrival.commit_timeout != base::Duration()) {
     deadline = ctx_.now() + arrival.commit_timeout;
+  }
+  if (admitted.reserve_of) {
+    ctx_.reserve.OnNumbered(*admitted.reserve_of, pending_.end_number(), admitted.growth);
   }
   const io::Tenant tenant = responder.tenant;
   const size_t bytes_before = pending_.bytes();
