@@ -475,7 +475,7 @@ pub struct ServerState {
     /// Whether it knows that it has lost its data, and has not got its place back yet.
     #[prost(bool, tag = "4")]
     pub lost_data: bool,
-    /// Whether it has --cluster-id but no --join, and so founds an ensemble through Bootstrap.
+    /// Whether it founds an ensemble only through Bootstrap.
     #[prost(bool, tag = "5")]
     pub needs_bootstrap: bool,
     /// The id that its --cluster-id names. 0: none.
@@ -1574,7 +1574,7 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("pando.v1.ClusterService", "RecoverQuorum"));
             self.inner.unary(req, path, codec).await
         }
-        /// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+        /// Declares an upgrade final. Every upgrade is held until this call. Then the ensemble runs the
         /// newest state machine version of its members' binaries, and older binaries cannot run in it any
         /// more. Changes nothing if it runs that version already.
         /// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than

@@ -505,7 +505,7 @@ type ServerState struct {
 	NotServing string `protobuf:"bytes,3,opt,name=not_serving,json=notServing,proto3" json:"not_serving,omitempty"`
 	// Whether it knows that it has lost its data, and has not got its place back yet.
 	LostData bool `protobuf:"varint,4,opt,name=lost_data,json=lostData,proto3" json:"lost_data,omitempty"`
-	// Whether it has --cluster-id but no --join, and so founds an ensemble through Bootstrap.
+	// Whether it founds an ensemble only through Bootstrap.
 	NeedsBootstrap bool `protobuf:"varint,5,opt,name=needs_bootstrap,json=needsBootstrap,proto3" json:"needs_bootstrap,omitempty"`
 	// The id that its --cluster-id names. 0: none.
 	ConfiguredClusterId uint64 `protobuf:"fixed64,6,opt,name=configured_cluster_id,json=configuredClusterId,proto3" json:"configured_cluster_id,omitempty"`

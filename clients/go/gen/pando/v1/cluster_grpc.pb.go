@@ -122,7 +122,7 @@ type ClusterServiceClient interface {
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(ctx context.Context, in *RecoverQuorumRequest, opts ...grpc.CallOption) (*RecoverQuorumResponse, error)
-	// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+	// Declares an upgrade final. Every upgrade is held until this call. Then the ensemble runs the
 	// newest state machine version of its members' binaries, and older binaries cannot run in it any
 	// more. Changes nothing if it runs that version already.
 	// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than
@@ -442,7 +442,7 @@ type ClusterServiceServer interface {
 	// Ordering: the response comes before the restart.
 	// Retries: safe if the header has the cluster id; fails with WRONG_CLUSTER once it is done.
 	RecoverQuorum(context.Context, *RecoverQuorumRequest) (*RecoverQuorumResponse, error)
-	// Declares an upgrade final that servers with --hold-upgrades have held: the ensemble runs the
+	// Declares an upgrade final. Every upgrade is held until this call. Then the ensemble runs the
 	// newest state machine version of its members' binaries, and older binaries cannot run in it any
 	// more. Changes nothing if it runs that version already.
 	// Errors: INVALID_ARGUMENT (a member is not connected to this server, or has an older binary than
