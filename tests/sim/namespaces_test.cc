@@ -147,8 +147,11 @@ TEST_F(NamespacesTest, InitialStateShowsOutsidersOnlyTheNameOfTheTop) {
     ASSERT_EQ(ReasonOf(Command(many)), Reason::kOk);
     const auto watch =
         Watch({.identities = eve_,
-               .targets = {{"/", Kind::kSubtree, true}, {"/", Kind::kChildren, true}},
+               .targets = {{"/", Kind::kSubtree, true}, {"/", Kind::kChildren, false}},
                .send_initial = true});
+    EXPECT_FALSE(
+        Watch({.identities = eve_, .targets = {{"/", Kind::kChildren, true}}, .send_initial = true})
+            ->started);
     ASSERT_TRUE(watch->started);
     std::erase_if(watch->nodes, [](const auto& node) { return !node.path.starts_with("/a"); });
     ASSERT_EQ(watch->nodes.size(), 1u);

@@ -40,12 +40,14 @@ TEST_F(LaterAclsTest, PresentAclHidesEarlierDataButNoDeletion) {
 TEST_F(LaterAclsTest, ParentDecidesOnNamesAndChildOnData) {
   Publish(11, {Made(ChangeKind::kCreated, "/a", "secret"), Created("/a/x")});
   anns_node_ = "/a";
-  ASSERT_TRUE(Add(kOne, {WithData(Children("/"))}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kOne, {Children("/")}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kThree, {WithData(Children("/"))}, Revision(11)).ok());
   ASSERT_TRUE(Add(kTwo, {Children("/a")}, Revision(11)).ok());
   Tick();
   Tick();
   EXPECT_THAT(Take(kOne), ElementsAre("11 created /a"));
   EXPECT_THAT(Take(kTwo), ElementsAre("end PERMISSION_DENIED"));
+  EXPECT_THAT(Take(kThree), ElementsAre("end PERMISSION_DENIED"));
 }
 
 TEST_F(LaterAclsTest, LastAclOutlivesItsNodeAndSparesTheNextOne) {

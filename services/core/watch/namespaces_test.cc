@@ -64,7 +64,7 @@ TEST_F(WatchNamespacesTest, WatchAboveSeesInsideOnlyAsAMember) {
 TEST_F(WatchNamespacesTest, ReplayHidesWhatIsOlderThanTheNamespaceButTheNameOfItsTop) {
   Publish(11, {Made(ChangeKind::kCreated, "/app", "top"), Created("/app/a")});
   SetApp({});
-  ASSERT_TRUE(Add(kOne, {WithData(Subtree("/")), WithData(Children("/"))}, Revision(11)).ok());
+  ASSERT_TRUE(Add(kOne, {WithData(Subtree("/")), Children("/")}, Revision(11)).ok());
   Tick();
   EXPECT_THAT(Take(kOne), ElementsAre("11 created /app"));
 }

@@ -139,7 +139,8 @@ TEST_F(StreamsTest, ChildDataNeedsReadPermissionOnTheChild) {
   Change change = Made(ChangeKind::kCreated, "/p/1", "secret");
   change.acl = kAnnsAcl;
   Publish(11, {change});
-  EXPECT_THAT(Take(kOne), ElementsAre("11 created /p/1"));
+  Tick();
+  EXPECT_THAT(Take(kOne), ElementsAre("end PERMISSION_DENIED"));
   EXPECT_THAT(Take(kTwo), ElementsAre("11 created /p/1=secret"));
 }
 
