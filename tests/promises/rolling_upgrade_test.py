@@ -15,7 +15,7 @@ import time
 import contents
 import harness
 from fixture_servers import prepared, start, unpack
-from harness import api
+from harness import api, proxies
 from harness import zookeeper_client as zk
 from harness.sorting_mutex import GO, SortingMutex
 
@@ -304,6 +304,26 @@ class OneServer(harness.TestCase):
             contents.write_every_kind(server, f"/app/{number}")
             self.assertIn("/app/0/members/a", contents.nodes(server))
             server.kill()
+
+    def test_a_resent_transaction_whose_data_the_release_omits_is_an_error(self):
+        server = self.server()
+        server.pandod = OLD_PANDOD
+        server.start().pando("create", "/job", "work")
+        caller, is_cut = api.Caller(server.ports[0]), threading.Event()
+
+        def passes():
+            if is_cut.is_set() or caller.call("TreeService/Get", path="/job").reason == "OK":
+                return True
+            is_cut.set()
+            front.cut()
+            return False
+
+        front = proxies.Front(server.ports[0], lambda _: passes)
+        self.addCleanup(front.close)
+        done = server.pando("txn", "-", "--endpoints", front.endpoint, "--timeout=60s",
+                            input="get /job\nrm /job\n", check=False)
+        self.assertEqual((done.returncode, done.stdout), (75, ""), done.stderr)
+        self.assertIn("RESPONSE_LOST", done.stderr)
 
 
 class UnfinishedUpgrade(harness.TestCase):
