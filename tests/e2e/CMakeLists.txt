@@ -2,7 +2,7 @@
 file(GLOB files CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */*_test.py)
 
 # Most files wait for their servers most of the time. These keep a processor busy.
-set(busy bench client_memory herds large_nodes real_input sessions_under_load stranger undo_random
+set(busy bench client_memory costly_messages herds large_nodes real_input sessions_under_load stranger undo_random
   watch_budget zookeeper_burst zookeeper_idle_tls zookeeper_sizes)
 
 foreach(file IN LISTS files)

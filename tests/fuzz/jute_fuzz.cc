@@ -3,6 +3,7 @@
 // value, and decoding it again, must change nothing.
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "fuzz.h"
@@ -10,6 +11,7 @@
 #include "jute/decode_reply.h"
 #include "jute/encode.h"
 #include "jute/encode_request.h"
+#include "jute/part_counts.h"
 
 namespace {
 
@@ -36,7 +38,15 @@ void TryConnectRequest(std::string_view bytes) {
 void TryRequest(std::string_view bytes, size_t choice) {
   RequestHeader header;
   Request request;
-  if (DecodeRequest(bytes, &header, &request) != Decoded::kOk) return;
+  const Decoded decoded = DecodeRequest(bytes, &header, &request);
+  const PartCounts counts = CountParts(bytes);
+  if (const auto* multi = std::get_if<Multi>(&request))
+    CHECK(multi->parts.size() <= counts.operations);
+  if (const auto* many = std::get_if<MultiRead>(&request))
+    CHECK(many->parts.size() <= counts.reads);
+  if (const auto* create = std::get_if<Create>(&request))
+    CHECK(create->acl.size() <= counts.acl_entries);
+  if (decoded != Decoded::kOk) return;
   std::string frame;
   AppendRequest(header.xid, request, &frame);
   const std::string_view payload = PayloadOf(frame);

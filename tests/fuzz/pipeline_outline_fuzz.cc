@@ -9,7 +9,7 @@ using pando::v1::PipelineRequest;
 // Checks the outline of a message as a client encodes it.
 void CheckOutlineOf(const PipelineRequest& whole) {
   PipelineRequest outline;
-  const bool parsed = pando::api::ParseOutline(whole.SerializeAsString(), &outline);
+  const bool parsed = pando::api::ParseOutline({whole.SerializeAsString()}, &outline);
   CHECK(parsed == (whole.operations_size() == 1));
   if (!parsed) return;
   CHECK(outline.has_header() == whole.has_header());
@@ -27,7 +27,13 @@ FUZZ(bytes) {
   // However large the message is, the outline has only a header of 1 KiB and a number.
   constexpr size_t kOutlineBytesMax = 2'048;
   PipelineRequest outline;
-  if (pando::api::ParseOutline(bytes, &outline)) CHECK(outline.operations_size() == 1);
+  if (pando::api::ParseOutline({bytes}, &outline)) CHECK(outline.operations_size() == 1);
+  PipelineRequest of_ends;
+  const size_t third = bytes.size() / 3;
+  if (pando::api::ParseOutline({bytes.substr(0, third), bytes.substr(2 * third), bytes.size()},
+                               &of_ends)) {
+    CHECK(of_ends.SerializeAsString() == outline.SerializeAsString());
+  }
   CHECK(outline.ByteSizeLong() <= kOutlineBytesMax);
 
   PipelineRequest whole;

@@ -9,6 +9,7 @@
 #include "acl/scheme.h"
 #include "api/arena_message.h"
 #include "api/from_proto.h"
+#include "api/message_parts.h"
 #include "api/tree_response.h"
 #include "base/check.h"
 #include "base/rng.h"
@@ -29,6 +30,8 @@ class Pipeline : public io::Egress,
 
   void Exchange(const std::string& request) {
     const auto message = std::make_unique<api::ArenaMessage<v1::PipelineRequest>>();
+    size_t parts_bytes = 0;
+    CHECK(parts_.Measure(v1::PipelineRequest::descriptor(), request, &parts_bytes).ok());
     CHECK((*message)->ParseFromString(request));
     io::RequestBatch batch;
     batch.sink = shared_from_this();
@@ -67,6 +70,7 @@ class Pipeline : public io::Egress,
   static constexpr model::LaneId kLane{1};
 
   const model::Identities identities_ = {acl::kAnyone, {acl::kIpScheme, "10.0.0.1"}};
+  api::MessageParts parts_;
   std::vector<api::Shape> shapes_;
   size_t answered_ = 0;
   base::Rope results_;

@@ -64,6 +64,9 @@ size_t MemoryAccount::LimitOf(MemoryUse use) const {
     // With a higher limit than the Inbox's, one tenant's requests could fill the Inbox.
     case MemoryUse::kRequests:
       return std::min({left, limits_.buffer, model::kInboxRequestBytesMax});
+    // The one request by which this use may exceed its limit can be very large.
+    case MemoryUse::kParts:
+      return std::min(left, limits_.buffer / 4);
     default:
       return std::min(left, limits_.buffer);
   }

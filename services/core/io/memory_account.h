@@ -47,10 +47,11 @@ enum class MemoryUse : uint8_t {
   kTlsRecords,   // These are the TLS records that gRPC has encrypted, and not sent yet.
   kConnections,  // These are the idle connections of both ports.
   kDeletedAcls,  // These are the ACLs that protect the history of deleted nodes.
+  kParts,        // These are the parts of unanswered requests that have very many of them.
 };
-inline constexpr std::array kMemoryUseNames = {"watches",     "streams",     "frames",
-                                               "requests",    "replies",     "tls_records",
-                                               "connections", "deleted_acls"};
+inline constexpr std::array kMemoryUseNames = {"watches",     "streams",      "frames",
+                                               "requests",    "replies",      "tls_records",
+                                               "connections", "deleted_acls", "parts"};
 
 struct MemoryLimits {
   // The approximate memory of one gRPC call, and the overhead of one request beyond its own bytes.
@@ -181,6 +182,13 @@ inline constexpr size_t kChargedBytesMin = 16 * model::kKiB;
 // A client whose unanswered requests take at most this much memory does not wait behind the
 // requests of other clients.
 inline constexpr size_t kLightLoadBytesMax = 64 * model::kKiB;
+// A part of a request, such as an operation or an entry of an ACL, has a few bytes on the wire and
+// hundreds in memory. So the ports measure the parts before they parse a request. Up to this size,
+// the parts count with the request's own bytes. Larger parts need room in MemoryUse::kParts first.
+// They may exceed a whole buffer, and so must not share a limit with ordinary requests.
+inline constexpr size_t kSmallPartsBytesMax = 4 * model::kMiB;
+// A request with larger parts is refused. This admits a transaction with the most operations.
+inline constexpr size_t kPartsBytesMax = 96 * model::kMiB;
 
 }  // namespace pando::io
 

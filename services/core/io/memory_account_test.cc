@@ -42,7 +42,7 @@ TEST_F(MemoryAccountTest, TheUsesShareATotalButCannotStopEachOther) {
   size_t sum = 0;
   for (const MemoryUse use :
        {MemoryUse::kStreams, MemoryUse::kReplies, MemoryUse::kWatches, MemoryUse::kFrames,
-        MemoryUse::kRequests, MemoryUse::kTlsRecords, MemoryUse::kDeletedAcls}) {
+        MemoryUse::kRequests, MemoryUse::kTlsRecords, MemoryUse::kDeletedAcls, MemoryUse::kParts}) {
     Charge& charge = all.emplace_back(account_, use);
     while (charge.HasRoom()) charge.Add(1);
     EXPECT_GE(charge.bytes(), guaranteed);

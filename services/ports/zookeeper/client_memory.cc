@@ -71,14 +71,27 @@ void Clients::ResumeWaiting() {
   }
 }
 
+void Clients::ResumeWaitingForParts() {
+  for (const WatcherId id : std::exchange(state_->waiting_for_parts, {})) {
+    Client* const client = Find(id);
+    if (client == nullptr) continue;
+    if (client->connection->EndWaitForParts()) {
+      Pump(id);
+    } else {
+      state_->waiting_for_parts.push_back(id);
+    }
+  }
+}
+
 void Clients::PollForRoom() {
   if (std::exchange(polls_for_room_, true)) return;
   room_poll_.expires_after(io::kMemoryPollInterval);
   room_poll_.async_wait([this](const asio::error_code& error) {
     if (error) return;
     polls_for_room_ = false;
+    ResumeWaitingForParts();
     ResumeWaiting();
-    if (!state_->waiting_for_room.empty()) PollForRoom();
+    if (state_->has_waiting()) PollForRoom();
   });
 }
 

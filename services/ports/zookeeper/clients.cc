@@ -185,7 +185,7 @@ void Clients::Pump(WatcherId id) {
   if (!socket.reading() && !connection.has_backlog() && connection.has_lease()) {
     BeginBacklog(client, now);
   }
-  if (connection.waits_for_room()) PollForRoom();
+  if (connection.waits_for_room() || connection.waits_for_parts()) PollForRoom();
   if (std::optional<io::Request> renewal = connection.TakeRenewal(now)) {
     PostAside(Aside::kRenewal, id, *std::move(renewal));
   }

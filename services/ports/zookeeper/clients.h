@@ -200,6 +200,7 @@ class Clients : private Host {
   static void ReleaseFrame(Client* client);
   // Lets the clients that wait for memory go on, in their order, as far as there is room.
   void ResumeWaiting();
+  void ResumeWaitingForParts();
   void PollForRoom();
   // Ends the connection if it has stalled with memory that others need.
   void CheckProgress(Client* client, base::Instant now);

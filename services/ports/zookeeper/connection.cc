@@ -15,6 +15,7 @@
 #include "jute/decode.h"
 #include "jute/encode.h"
 #include "jute/frame.h"
+#include "jute/part_counts.h"
 #include "zookeeper/errors.h"
 
 namespace pando::zookeeper {
@@ -22,6 +23,26 @@ namespace {
 
 // A ping is only a header. So are a few other requests, which may pass a full window as well.
 constexpr size_t kPingBytes = 8;
+
+// The memory of each kind of part from its decoding to its reply, without the bytes of its strings.
+constexpr size_t kOperationPartBytes =
+    sizeof(jute::Multi::Part) + sizeof(model::Operation) + sizeof(model::OperationResult);
+constexpr size_t kReadPartBytes =
+    2 * sizeof(jute::Read) + sizeof(model::ManyResult::Part) + sizeof(model::Reply);
+constexpr size_t kPathPartBytes = 2 * sizeof(std::string) + sizeof(std::optional<model::Stat>);
+constexpr size_t kAclEntryPartBytes = 2 * sizeof(model::AclEntry);
+
+// Returns the memory of the parts whose number only the size of the frame limits.
+size_t BytesOfLists(const jute::PartCounts& counts) {
+  return counts.paths * kPathPartBytes + counts.acl_entries * kAclEntryPartBytes;
+}
+
+// Returns the memory of all parts, without what each request is charged for anyway.
+size_t BytesOfParts(const jute::PartCounts& counts) {
+  const size_t bytes = counts.operations * kOperationPartBytes + counts.reads * kReadPartBytes +
+                       BytesOfLists(counts);
+  return bytes - std::min(bytes, io::MemoryLimits::kRequestBytes);
+}
 
 }  // namespace
 
@@ -64,9 +85,10 @@ ConnectionRow Connection::Row() const {
 // them are read even if the window is full, because the client would otherwise give up the
 // connection.
 bool Connection::wants_input() const {
-  return !ended() && !sent_word_ && !waits_for_room() && handshake_ == nullptr &&
-         !authenticator_.awaits_sasl_step() && requests_.accepts() && !ctx_.lane.blocked() &&
-         !(request_waits_ && ctx_.window.full()) && ctx_.output.size() < kUnreadBytesMax;
+  return !ended() && !sent_word_ && !waits_for_room() && !waits_for_parts() &&
+         handshake_ == nullptr && !authenticator_.awaits_sasl_step() && requests_.accepts() &&
+         !ctx_.lane.blocked() && !(request_waits_ && ctx_.window.full()) &&
+         ctx_.output.size() < kUnreadBytesMax;
 }
 
 io::Tenant Connection::TenantOf(std::string_view frame) const {
@@ -99,9 +121,44 @@ void Connection::OnRoom(io::Tenant tenant) {
   if (waits_for_room() && !ended()) ctx_.window.Reserve(std::exchange(wanted_bytes_, 0), tenant);
 }
 
+// The frame has room for its own bytes already. Such frames take at most the 75 % at which requests
+// begin to wait, so they cannot keep each other from the reserve.
+bool Connection::HasRoomForParts(size_t parts_bytes, io::Tenant tenant) const {
+  const io::MemoryAccount& account = *ctx_.port->memory;
+  // Each part gets a result, which may be far larger than it was on the wire.
+  if (parts_bytes > io::kLightLoadBytesMax &&
+      account.IsOverdrawn(io::MemoryUse::kReplies, tenant)) {
+    return false;
+  }
+  return account.HasReserve(io::MemoryUse::kRequests, tenant) &&
+         (parts_bytes <= io::kSmallPartsBytesMax || account.HasRoom(io::MemoryUse::kParts, {}));
+}
+
+bool Connection::TakeRoomForParts(std::string_view frame, size_t parts_bytes) {
+  const size_t bytes =
+      frame.size() - jute::kLengthBytes + std::min(parts_bytes, io::kSmallPartsBytesMax);
+  if (HasRoomFor(bytes) && parts_bytes <= io::kLightLoadBytesMax) return true;
+  const io::Charge* const charge = ctx_.window.charge();
+  const io::Tenant tenant = charge != nullptr ? charge->tenant() : TenantOf(frame);
+  if (HasRoomForParts(parts_bytes, tenant)) {
+    ctx_.window.Reserve(bytes, tenant);
+    return true;
+  }
+  wanted_parts_bytes_ = parts_bytes;
+  wanted_parts_tenant_ = tenant;
+  ctx_.port->waiting_for_parts.push_back(id());
+  return false;
+}
+
+bool Connection::EndWaitForParts() {
+  if (!HasRoomForParts(wanted_parts_bytes_, wanted_parts_tenant_)) return false;
+  wanted_parts_bytes_ = 0;
+  return true;
+}
+
 bool Connection::HoldsScarceRoom() const {
   const io::Charge* const charge = ctx_.window.charge();
-  return lane_full_ && charge != nullptr && charge->IsShort();
+  return lane_full_ && ((charge != nullptr && charge->IsShort()) || requests_.HoldsScarceParts());
 }
 
 size_t Connection::Consume(std::string_view bytes) {
@@ -127,15 +184,14 @@ size_t Connection::Consume(std::string_view bytes) {
     request_waits_ = ctx_.window.full() && *length > kPingBytes;
     if (request_waits_ || rest.size() < jute::kLengthBytes + *length) break;
     if (*length > kPingBytes && !HasRoomFor(*length) && !TakeRoomFor(rest)) break;
-    taken += jute::kLengthBytes + *length;
-    ctx_.stats.CountReceived(jute::kLengthBytes + *length);
-    const std::string_view payload = rest.substr(jute::kLengthBytes, *length);
+    const std::string_view frame = rest.substr(0, jute::kLengthBytes + *length);
     if (awaiting_handshake()) {
-      OnFirstFrame(payload);
-    } else {
-      ctx_.lane.CountFrame(payload.size());
-      OnFrame(payload);
+      ctx_.stats.CountReceived(frame.size());
+      OnFirstFrame(frame.substr(jute::kLengthBytes));
+    } else if (!OnFrame(frame)) {
+      break;
     }
+    taken += frame.size();
     ctx_.window.EndReservation();
   }
   ctx_.lane.Flush();
@@ -154,10 +210,36 @@ void Connection::OnFirstFrame(std::string_view payload) {
   TakeSessionIfGranted();
 }
 
-void Connection::OnFrame(std::string_view payload) {
+bool Connection::OnFrame(std::string_view frame) {
+  std::string_view payload = frame.substr(jute::kLengthBytes);
+  const jute::PartCounts counts = jute::CountParts(payload);
+  size_t parts_bytes = BytesOfParts(counts);
+  if (BytesOfLists(counts) > io::kPartsBytesMax) {
+    // Only the header is decoded, so the request is refused as malformed.
+    payload = payload.substr(0, kPingBytes);
+    parts_bytes = 0;
+  }
+  if (parts_bytes > 0 && !TakeRoomForParts(frame, parts_bytes)) return false;
+  std::unique_ptr<io::Charge> large_parts;
+  if (parts_bytes > io::kSmallPartsBytesMax) {
+    large_parts = std::make_unique<io::Charge>(ctx_.port->memory, io::MemoryUse::kParts,
+                                               io::Tenant(), parts_bytes);
+  }
+  ctx_.stats.CountReceived(frame.size());
+  // The Inbox counts all parts, because the charges end if the client closes its connection.
+  ctx_.lane.CountFrame(payload.size() + parts_bytes);
   jute::RequestHeader header;
   jute::Request request;
   const jute::Decoded decoded = jute::DecodeRequest(payload, &header, &request);
+  OnRequest(header, decoded, std::move(request),
+            payload.size() + std::min(parts_bytes, io::kSmallPartsBytesMax),
+            std::move(large_parts));
+  return true;
+}
+
+void Connection::OnRequest(const jute::RequestHeader& header, jute::Decoded decoded,
+                           jute::Request&& request, size_t bytes,
+                           std::unique_ptr<io::Charge> large_parts) {
   if (decoded == jute::Decoded::kNoHeader)
     return Abort("it sent a frame that is too short for a request");
   if (decoded == jute::Decoded::kOk) {
@@ -173,7 +255,7 @@ void Connection::OnFrame(std::string_view payload) {
       header.type != jute::Opcode::kCloseSession) {
     if (std::string why = WhyProvisional(); !why.empty()) return EndAtLimit(std::move(why));
   }
-  requests_.Add(header, decoded, std::move(request), payload.size());
+  requests_.Add(header, decoded, std::move(request), bytes, std::move(large_parts));
 }
 
 void Connection::OnSaslStep(sasl::Step step) {

@@ -68,6 +68,10 @@ class Connection {
   bool waits_for_room() const { return wanted_bytes_ > 0; }
   // Called when the connection has left PortState::waiting_for_room, because `tenant` has room.
   void OnRoom(io::Tenant tenant);
+  // A frame that has arrived may have to wait again, for the memory of its parts. The connection is
+  // then in PortState::waiting_for_parts, and wants no input until this has returned true.
+  bool EndWaitForParts();
+  bool waits_for_parts() const { return wanted_parts_bytes_ > 0; }
   // Returns true if the connection's requests wait for the client to read its replies, and hold
   // memory that other clients need.
   bool HoldsScarceRoom() const;
@@ -169,7 +173,13 @@ class Connection {
 
  private:
   void OnFirstFrame(std::string_view payload);
-  void OnFrame(std::string_view payload);
+  // Returns false, and does nothing else, if the frame has to wait for the memory of its parts.
+  bool OnFrame(std::string_view frame);
+  bool HasRoomForParts(size_t parts_bytes, io::Tenant tenant) const;
+  // Charges the frame as a request with its parts. Returns false if it has to wait for memory.
+  bool TakeRoomForParts(std::string_view frame, size_t parts_bytes);
+  void OnRequest(const jute::RequestHeader& header, jute::Decoded decoded, jute::Request&& request,
+                 size_t bytes, std::unique_ptr<io::Charge> large_parts);
   void TakeSessionIfGranted();
   // Applies the limits to the identities that the client has proved since the last call.
   void CheckIdentities();
@@ -190,6 +200,9 @@ class Connection {
   // The connection is in PortState::waiting_for_room for `wanted_tenant_`. It stays in that queue
   // even if its frame gets room in another way first.
   bool is_queued_ = false;
+  // The memory of the parts for which the next frame waits, and its tenant.
+  size_t wanted_parts_bytes_ = 0;
+  io::Tenant wanted_parts_tenant_;
   bool lane_full_ = false;  // The core waits for the client to read its replies.
   // This is true if the next frame is larger than a ping, and has met a full window.
   bool request_waits_ = false;

@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/time.h"
 #include "frontend/limit_listener.h"
@@ -53,6 +54,9 @@ struct PortState {
   // charged.
   io::MemoryQueue<std::pair<WatcherId, io::Tenant>> waiting_for_room{
       memory, io::MemoryUse::kRequests, /*leaves_reserve=*/true};
+  // The connections whose next request waits for the memory of its parts, the oldest first.
+  std::vector<WatcherId> waiting_for_parts = {};
+  bool has_waiting() const { return !waiting_for_room.empty() || !waiting_for_parts.empty(); }
   // The high byte marks the ids of this port. Other adapters use another one (api/server_state.h).
   uint64_t last_id = uint64_t{2} << 56;
 };

@@ -91,6 +91,7 @@ void RequestQueue::GiveUp(std::string why) {
 
 void RequestQueue::TakeAllParts(const PendingRequest& pending, model::ManyResult all) {
   PendingRequest::Parts& parts = *pending.parts;
+  parts.replies.reserve(all.parts.size());
   for (size_t i = 0; i < all.parts.size(); ++i) {
     model::Reply reply =
         std::visit(base::Overloaded{

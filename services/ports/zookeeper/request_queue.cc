@@ -22,7 +22,8 @@ using jute::Opcode;
 }  // namespace
 
 void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
-                       jute::Request&& request, size_t bytes) {
+                       jute::Request&& request, size_t bytes,
+                       std::unique_ptr<io::Charge> large_parts) {
   const bool reads_keeper_node = ctx_.options.keeper && ReadsKeeperNode(request);
   if (reads_keeper_node || IsKeeperExtension(request)) {
     speaks_keeper_ = ctx_.options.keeper;
@@ -32,6 +33,7 @@ void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
 
   Outstanding entry;
   entry.began = ctx_.port->now();
+  entry.large_parts = std::move(large_parts);
   if (header.type == Opcode::kPing) OnPing(entry.began);
   std::vector<CoreRequest> core_requests;
   if (decoded != jute::Decoded::kOk) {
@@ -69,6 +71,12 @@ void RequestQueue::Add(const jute::RequestHeader& header, jute::Decoded decoded,
   ctx_.window.Add(entry.bytes);
   outstanding_.push_back(std::move(entry));
   Advance();
+}
+
+bool RequestQueue::HoldsScarceParts() const {
+  return std::ranges::any_of(outstanding_, [](const Outstanding& entry) {
+    return entry.large_parts != nullptr && entry.large_parts->IsShort();
+  });
 }
 
 // A session that exists on this connection only ends with it. Others cannot be closed without a

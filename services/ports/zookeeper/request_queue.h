@@ -22,9 +22,12 @@ class RequestQueue {
  public:
   RequestQueue(ConnectionContext& ctx, Session& session) : ctx_(ctx), session_(session) {}
 
-  // Takes a request whose frame has `bytes`. REQUIRES: accepts().
+  // Takes a request that counts for `bytes` in the RequestWindow. `large_parts`, which may be null,
+  // is kept until the request is answered. REQUIRES: accepts().
   void Add(const jute::RequestHeader& header, jute::Decoded decoded, jute::Request&& request,
-           size_t bytes);
+           size_t bytes, std::unique_ptr<io::Charge> large_parts);
+  // Returns true if the parts of an unanswered request hold memory that other clients need.
+  bool HoldsScarceParts() const;
   // Returns false while the queue is full, or its last request must end before the next begins.
   bool accepts() const {
     return !closing_ && reconfiguration_ == nullptr && size() < kOutstandingMax &&
@@ -53,6 +56,7 @@ class RequestQueue {
     PendingRequest request;
     base::Instant began;
     size_t bytes = 0;  // its part of the RequestWindow
+    std::unique_ptr<io::Charge> large_parts;
   };
 
   // request_queue.cc takes the requests to the core.

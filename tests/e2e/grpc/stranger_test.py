@@ -25,8 +25,6 @@ UNREAD_BYTES_MAX = 48 << 20
 GROWTH_BYTES_MAX = 192 << 20
 # The same for 64 MiB of headers, which it must not keep for long.
 HEADERS_GROWTH_BYTES_MAX = 48 << 20
-# No setting of a server admits a message of this size.
-OVERSIZED_BYTES = 40 << 20
 
 
 def integer(value, prefix_bits, first=0):
@@ -208,18 +206,6 @@ class Stranger(harness.TestCase):
             announced[setting] = value
         self.assertEqual(announced[3], 1000, "MAX_CONCURRENT_STREAMS")
         self.assertLessEqual(announced[6], 16 << 10, "MAX_HEADER_LIST_SIZE")
-
-    def test_oversized_message_is_refused_by_the_library(self):
-        """The shipped gRPC must refuse it by its announced size. Otherwise it would use up the
-        library's memory, which ends the calls of other clients. gRPC 1.51 needs all of it first."""
-        server = self.server().start()
-        libraries = pathlib.Path(f"/proc/{server.process.pid}/maps").read_text()
-        body = bytes(OVERSIZED_BYTES) if "libgrpc++.so.1.51" in libraries else b""
-        for method in (GET, PIPELINE):
-            with http2.Call(server.ports[0], method) as call:
-                call.send_raw(struct.pack(">BI", 0, OVERSIZED_BYTES) + body)
-                call.read_to_end()
-                self.assertIn(b"larger than max", call.header_blocks)
 
     def test_oversized_headers(self):
         """CVE-2023-33953: the server must not keep unlimited headers."""

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <limits>
 #include <utility>
+#include <variant>
 
 #include "base/check.h"
 #include "base/in_place.h"
@@ -14,6 +15,16 @@ namespace {
 constexpr size_t kUnlimitedBytes = std::numeric_limits<size_t>::max();
 // The approximate size of an encoded reply without its data and names.
 constexpr size_t kReplyOverheadBytes = 96;
+
+// Returns the number of results in `reply` that are each encoded like a reply of their own.
+size_t PartsOf(const model::Reply& reply) {
+  if (const auto* transaction = std::get_if<model::TransactionResult>(&reply.result)) {
+    return transaction->results.size();
+  }
+  if (const auto* many = std::get_if<model::ManyResult>(&reply.result)) return many->parts.size();
+  const auto* stats = std::get_if<model::StatsResult>(&reply.result);
+  return stats == nullptr ? 0 : stats->stats.size();
+}
 
 auto CompletionOf(uint64_t tag, model::Revision stream_revision, model::Reply* reply) {
   return base::InPlace([=] { return io::Completion{tag, stream_revision, std::move(*reply)}; });
@@ -83,7 +94,7 @@ void Lanes::Answer(const Responder& responder, model::Reply&& reply,
   if (!lane->closed) {
     const size_t bytes = model::BytesOf(reply);
     lane->unread_bytes += bytes;
-    lane->uncharged_bytes += bytes + kReplyOverheadBytes;
+    lane->uncharged_bytes += bytes + (1 + PartsOf(reply)) * kReplyOverheadBytes;
     io::Completion& completion = CompletionsOf(lane->sink, lane->batch_size)
                                      .emplace_back(CompletionOf(tag, stream_revision, &reply));
     bool fills = lane->unread_bytes > unread_bytes_max_;

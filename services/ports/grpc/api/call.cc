@@ -112,6 +112,9 @@ void Call::Deliver(std::vector<io::Completion> completions) {
       charged_request_bytes_ -= request_charges_.front().second.bytes();
       request_charges_.pop_front();
     }
+    while (!parts_charges_.empty() && parts_charges_.front().first <= answered_) {
+      parts_charges_.pop_front();
+    }
     if (!ending() || takes_replies_after_end_) EndIfError(OnReply(completion));
   }
   Proceed();
@@ -167,6 +170,7 @@ void Call::Proceed() {
   if (!ending()) RunTasks();
   if (!ending()) FollowServer();
   if (!ending()) Advance();
+  if (!ending() && KeepsUnchargedRequest()) EndIfError(CountStream(/*may_use_reserve=*/true));
   // A unary call sends its response in one batch with its status.
   if (!writing_ && !closed_ && !context_->is_unary()) {
     if (unstarted_ == nullptr) unstarted_ = NextResponse();
@@ -179,6 +183,9 @@ void Call::Proceed() {
     has_large_write_ = server_->call_memory()->MayWrite(this, CopyToBuffer({}), tenant_);
   }
   if (ending()) {
+    // A client that does not read its response keeps the call, but the request is charged no more.
+    if (context_->is_unary()) kept_request_.reset();
+    KeepPartsUntilAnswered();
     finished_ = !writing_ && unstarted_ == nullptr &&
                 (closed_ || !status_.ok() || stream_revision_.has_value()) &&
                 (response_ == nullptr || MayWrite(response_));
@@ -187,6 +194,11 @@ void Call::Proceed() {
     may_read_ = false;
     context_->Read();
   }
+}
+
+bool Call::KeepsUnchargedRequest() const {
+  return request_bytes_ >= io::kChargedBytesMin && kept_request_ != nullptr &&
+         request_charges_.empty() && !is_charged_as_stream_;
 }
 
 bool Call::MayWrite(const Buffer& response) {
@@ -253,14 +265,41 @@ void Call::EndWithStatus(grpc::Status status, const model::Error& error) {
 
 // --- Messages ---------------------------------------------------------------------------------
 
-model::Error Call::Parse(Buffer bytes, google::protobuf::Message* out) const {
+model::Error Call::Parse(Buffer bytes, google::protobuf::Message* out) {
+  const size_t bytes_max = RequestBytesMax(server_->options().value_bytes_max);
+  ReceivedMessage message;
+  PANDO_RETURN_IF_INVALID(message.Read(std::move(bytes), bytes_max));
+  if (message.size() > bytes_max) return OversizedMessage(message.size(), bytes_max);
   PANDO_RETURN_IF_INVALID(
-      ParseMessage(std::move(bytes), RequestBytesMax(server_->options().value_bytes_max), out));
+      server_->message_parts()->Measure(out->GetDescriptor(), message.text(), &parts_bytes_));
+  if (parts_bytes_ > io::kSmallPartsBytesMax &&
+      !server_->options().memory->HasRoom(io::MemoryUse::kParts, {})) {
+    return {.reason = model::Reason::kOverloaded,
+            .detail =
+                "the server is busy with other requests that have very many parts: try again "
+                "later, or split the request"};
+  }
+  return ParseMeasured(message.text(), out);
+}
+
+model::Error Call::ParseMeasured(std::string_view text, google::protobuf::Message* out) {
+  if (parts_bytes_ > io::kSmallPartsBytesMax) {
+    large_parts_ = std::make_unique<io::Charge>(server_->options().memory, io::MemoryUse::kParts,
+                                                io::Tenant(), parts_bytes_);
+  }
+  PANDO_RETURN_IF_INVALID(ParseMessage(text, out));
   return root() == nullptr ? model::Error() : root()->Resolve(out);
 }
 
+void Call::KeepPartsUntilAnswered() {
+  std::unique_ptr<io::Charge> charge = std::move(large_parts_);
+  if (charge != nullptr && answered_ < posted_) {
+    parts_charges_.emplace_back(posted_, std::move(charge));
+  }
+}
+
 void Call::KeepRequest(std::unique_ptr<google::protobuf::Message> request) {
-  request_bytes_ = request->ByteSizeLong();
+  request_bytes_ = request->ByteSizeLong() + std::min(parts_bytes_, io::kSmallPartsBytesMax);
   kept_request_ = std::move(request);
 }
 
@@ -419,6 +458,7 @@ void Call::SetTenant(std::string_view path) {
 }
 
 void Call::ChargeStream() {
+  is_charged_as_stream_ = true;
   context_->Charge(tenant_, kept_request_ == nullptr ? 0 : kKeptCopiesMax * request_bytes_);
 }
 

@@ -56,7 +56,8 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   io::Tenant tenant() const { return tenant_; }
   // Returns true if the call's unanswered requests hold memory that other clients need.
   bool HoldsScarceRoom() const {
-    return !request_charges_.empty() && request_charges_.front().second.IsShort();
+    return (!request_charges_.empty() && request_charges_.front().second.IsShort()) ||
+           (!parts_charges_.empty() && parts_charges_.front().second->IsShort());
   }
 
   // Has the loop run `task` as an event, unless the call is ending by then. Tasks run in their
@@ -73,9 +74,11 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // client still learns whether its write was sent to a leader.
   base::Instant deadline() const { return deadline_; }
 
-  // Parses a message of the client, and puts the root before its paths.
-  [[nodiscard]] model::Error Parse(Buffer bytes, google::protobuf::Message* out) const;
-  // Keeps the call's only request until OnDone, and counts its size for each request to the core.
+  // Parses a message of the client, and puts the root before its paths. Returns OVERLOADED, and
+  // parses nothing, if the server has no memory for the parts of the message now.
+  [[nodiscard]] model::Error Parse(Buffer bytes, google::protobuf::Message* out);
+  // Keeps the call's only request until OnDone, or until a unary call ends. Counts its memory for
+  // each request to the core.
   void KeepRequest(std::unique_ptr<google::protobuf::Message> request);
   [[nodiscard]] model::Error Authorize(const v1::RequestHeader& header);
   // Makes the call count for the tenant that `path` belongs to.
@@ -117,6 +120,10 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // Frees what the call holds here and in the core, once gRPC has finished with it.
   virtual void Release() {}
 
+  // Does the second half of Parse, for a message that has been measured and has room.
+  [[nodiscard]] model::Error ParseMeasured(std::string_view text, google::protobuf::Message* out);
+  // Keeps the charge for the parts of the last message until all posted requests are answered.
+  void KeepPartsUntilAnswered();
   // Authorizes the first message of a stream. A later one replaces the caller's header, and must
   // not name another cluster or session.
   [[nodiscard]] model::Error AuthorizeInStream(const v1::RequestHeader& header);
@@ -183,6 +190,10 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   io::Tenant tenant_;
   std::unique_ptr<google::protobuf::Message> kept_request_;
   size_t request_bytes_ = 0;
+  // This is what MessageParts has measured of the last message. If it is over
+  // io::kSmallPartsBytesMax, the parsed message has a charge, until KeepPartsUntilAnswered.
+  size_t parts_bytes_ = 0;
+  std::unique_ptr<io::Charge> large_parts_;
   // The lock is for what other threads use. The call does not begin to end while one of them has
   // it.
   base::Mutex mutex_;
@@ -196,6 +207,8 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   void FollowServer();
   void RunTasks() PANDO_EXCLUDES(mutex_);
   void Proceed();
+  // Returns true if the call keeps a large request while it waits for something else than the core.
+  bool KeepsUnchargedRequest() const;
   bool MayWrite(const Buffer& response);
   void EndWrite();
   // Returns false if the core cannot take the batch now. If `waits` is true, the call is then
@@ -219,11 +232,14 @@ class Call : public io::ReplySink, public Writer, public std::enable_shared_from
   // Each charge is released when `answered_` reaches the number that is paired with it.
   std::list<std::pair<uint64_t, io::Charge>> request_charges_;
   size_t charged_request_bytes_ = 0;  // This is the sum of those charges.
+  // These are released in the same way. They outlast the call's end, as the core's requests do.
+  std::list<std::pair<uint64_t, std::unique_ptr<io::Charge>>> parts_charges_;
   std::unique_ptr<io::Charge> kept_pages_;
   uint64_t posted_ = 0;
   uint64_t answered_ = 0;
   Buffer unstarted_;              // This result of NextResponse waits for memory.
   bool has_large_write_ = false;  // The present write is registered with CallMemory.
+  bool is_charged_as_stream_ = false;
   bool takes_replies_after_end_ = false;
   bool renews_session_ = true;
   bool inbox_full_ = false;  // The Inbox has refused a batch, and is going to pump the call.

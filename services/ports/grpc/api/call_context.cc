@@ -139,6 +139,10 @@ void CallContext::Charge(io::Tenant tenant, size_t kept_bytes) {
 void CallContext::OnRead(bool ok) {
   Buffer request(std::exchange(received_, nullptr));
   if (!ok) request.reset();
+  if (request != nullptr && !CompleteRequest(&request)) {
+    if (!status_started_) ReadNow();
+    return;
+  }
   if (handler_ != nullptr) {
     if (!std::exchange(answered_, false)) alternations_ = 0;
     ++alternations_;
@@ -148,6 +152,18 @@ void CallContext::OnRead(bool ok) {
     return Finish({grpc::StatusCode::INVALID_ARGUMENT, "the call ended without a request"});
   }
   route_->start(this, std::move(request));
+}
+
+bool CallContext::CompleteRequest(Buffer* request) {
+  if (split_ != nullptr) {
+    split_->Add(*request);
+  } else {
+    split_ = SplitMessage::Begin(*request);
+    if (split_ == nullptr) return true;
+  }
+  if (!split_->complete()) return false;
+  *request = std::exchange(split_, nullptr)->Ends();
+  return true;
 }
 
 void CallContext::OnWritten(bool ok) {

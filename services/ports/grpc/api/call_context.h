@@ -123,6 +123,9 @@ class CallContext {
   // Returns false if the server has no memory for the call.
   bool Admit();
   void OnRead(bool ok);
+  // Takes a message that may be a piece of an oversized one. Returns false if more pieces follow.
+  // After the last piece, `*request` stands for the whole message.
+  bool CompleteRequest(Buffer* request);
   void OnWritten(bool ok);
   void OnClosed(bool ok);
   void OnStatusSent(bool) { output_.reset(); }
@@ -144,6 +147,7 @@ class CallContext {
   std::optional<io::Charge> memory_;
   // The call's peer if CallMemory::TryAddExtraCall has admitted the call, and otherwise empty.
   std::string extra_call_of_;
+  std::unique_ptr<SplitMessage> split_;  // This is set while an oversized message arrives.
 
   Step arrival_{this, &CallContext::OnArrival};
   Step read_{this, &CallContext::OnRead};

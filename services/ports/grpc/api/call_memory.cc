@@ -28,6 +28,7 @@ CallMemory::CallMemory(ServerState* server)
     : server_(server),
       waiting_to_post_{
           {server->options().memory, io::MemoryUse::kRequests, /*leaves_reserve=*/true}},
+      waiting_to_parse_{{server->options().memory, io::MemoryUse::kParts}},
       waiting_for_events_{{server->options().memory, io::MemoryUse::kReplies}},
       waiting_to_write_(server->options().memory, io::MemoryUse::kTlsRecords),
       poll_(server->loop()),
@@ -49,6 +50,12 @@ bool CallMemory::MayPost(Call* stream, io::Tenant tenant, size_t bytes) {
     return true;
   }
   Enqueue(&waiting_to_post_, stream, tenant);
+  return false;
+}
+
+bool CallMemory::MayParse(Call* stream) {
+  if (stream == waiting_to_parse_.served || !waiting_to_parse_.order.MustWait({})) return true;
+  Enqueue(&waiting_to_parse_, stream, {});
   return false;
 }
 
@@ -139,6 +146,7 @@ void CallMemory::SchedulePoll() {
 void CallMemory::Poll() {
   while (ServeNext(&waiting_to_post_)) {
   }
+  ServeNext(&waiting_to_parse_);  // Parsing takes long, so the loop serves other calls in between.
   for (int i = 0; i < kStreamsRefilledAtOnceMax && ServeNext(&waiting_for_events_); ++i) {
   }
   // Limit the time spent here, because the loop serves no other call while gRPC encrypts responses.
@@ -151,8 +159,8 @@ void CallMemory::Poll() {
     call->Pump();
     if (EventLoop::Clock::now() >= end) return poll_.Set({}, [this] { Poll(); });
   }
-  if (!waiting_to_post_.order.empty() || !waiting_for_events_.order.empty() ||
-      !waiting_to_write_.empty()) {
+  if (!waiting_to_post_.order.empty() || !waiting_to_parse_.order.empty() ||
+      !waiting_for_events_.order.empty() || !waiting_to_write_.empty()) {
     SchedulePoll();
   }
 }

@@ -40,8 +40,11 @@ class CallMemory {
   // Returns false if the stream has to wait before it posts another batch. It is then pumped when
   // it may post. `bytes` is the memory of its unanswered requests, including that batch.
   bool MayPost(Call* stream, io::Tenant tenant, size_t bytes);
-  // Returns false if a watch stream has to wait before the core may give it more events. The stream
-  // is then pumped when the wait is over.
+  // Returns false if the stream has to wait before it parses a message whose parts are over
+  // io::kSmallPartsBytesMax. It is then pumped when it may parse.
+  bool MayParse(Call* stream);
+  // Returns false if a stream has to wait before the core may give it more events or replies. The
+  // stream is then pumped when the wait is over.
   bool MayTakeEvents(Call* stream, io::Tenant tenant);
   // Charges the call's response, unless it is charged already. Returns false if the call has to
   // wait before it gives the response to gRPC. The call is then pumped when the wait is over.
@@ -83,6 +86,7 @@ class CallMemory {
 
   ServerState* const server_;
   Queue waiting_to_post_;
+  Queue waiting_to_parse_;
   Queue waiting_for_events_;
   io::MemoryQueue<std::weak_ptr<Call>> waiting_to_write_;
   absl::flat_hash_map<std::string, size_t> extra_calls_;

@@ -53,9 +53,9 @@ TEST(Decompress, RestoresMessagesHoweverTheyAreSplit) {
     v1::SetRequest sent;
     sent.set_data(text);
     Buffer message = MarkedCompressed(Deflated(sent.SerializeAsString()), 1 + rng.Below(100));
-    v1::SetRequest received;
-    ASSERT_TRUE(ParseMessage(std::move(message), kRequestBytesMax, &received).ok()) << i;
-    ASSERT_EQ(received.data(), text) << i;
+    ReceivedMessage received;
+    ASSERT_TRUE(received.Read(std::move(message), kRequestBytesMax).ok()) << i;
+    ASSERT_EQ(received.text(), sent.SerializeAsString()) << i;
   }
 }
 

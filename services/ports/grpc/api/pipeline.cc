@@ -63,12 +63,21 @@ bool PipelineCall::WantsRequest() {
 Error PipelineCall::OnRequest(Buffer bytes) {
   if (input_end_) return {};
   message_ = std::make_unique<ArenaMessage<v1::PipelineRequest>>();
-  if (const Error error = ReadMessage(std::move(bytes)); !error.ok()) {
-    server_->options().on_limit(error, caller_.identities);
-    input_end_ = ToStatus(error);
-    message_.reset();
-  }
+  if (const Error error = ReadMessage(std::move(bytes)); !error.ok()) EndInput(error);
   return {};
+}
+
+void PipelineCall::EndInput(const Error& error) {
+  server_->options().on_limit(error, caller_.identities);
+  input_end_ = ToStatus(error);
+  DropHeldMessage();
+}
+
+void PipelineCall::DropHeldMessage() {
+  message_.reset();
+  std::string().swap(unparsed_);
+  translated_.reset();
+  large_parts_.reset();
 }
 
 size_t PipelineCall::MessageBytesMax() const {
@@ -81,20 +90,51 @@ Error PipelineCall::ReadMessage(Buffer bytes) {
   const size_t request_bytes_max = RequestBytesMax(server_->options().value_bytes_max);
   ReceivedMessage received;
   PANDO_RETURN_IF_INVALID(received.Read(std::move(bytes), request_bytes_max));
-  message_bytes_ = received.text().size();
-  if (message_bytes_ <= MessageBytesMax()) {
-    PANDO_RETURN_IF_INVALID(received.Parse(message_->get()));
-    return root() == nullptr ? Error() : root()->Resolve(message_->get());
+  message_bytes_ = received.size();
+  too_large_.reset();
+  Error error = message_bytes_ > MessageBytesMax()
+                    ? OversizedMessage(message_bytes_, MessageBytesMax())
+                    : server_->message_parts()->Measure(v1::PipelineRequest::descriptor(),
+                                                        received.text(), &parts_bytes_);
+  if (error.ok()) {
+    if (parts_bytes_ <= io::kSmallPartsBytesMax) {
+      return ParseMeasured(received.text(), message_->get());
+    }
+    unparsed_ = received.text();
+    return {};
   }
-  if (ParseOutline(received.text(), message_->get())) return {};
+  if (error.reason != Reason::kTooLarge) return error;
+  if (message_bytes_ <= RequestBytesMax(model::kValueBytesHardMax) &&
+      ParseOutline({received.text(), received.tail(), message_bytes_}, message_->get())) {
+    too_large_ = std::make_unique<Error>(std::move(error));
+    message_bytes_ = parts_bytes_ = 0;
+    return {};
+  }
+  if (message_bytes_ <= MessageBytesMax()) return error;
   return message_bytes_ > request_bytes_max ? OversizedMessage(message_bytes_, request_bytes_max)
                                             : MessageTooLarge(MessageBytesMax());
 }
 
+bool PipelineCall::ParseHeldMessage() {
+  if (unparsed_.empty()) return true;
+  if (!server_->call_memory()->MayParse(this)) return false;
+  const Error error = ParseMeasured(std::exchange(unparsed_, {}), message_->get());
+  if (!error.ok()) EndInput(error);
+  return error.ok();
+}
+
+size_t PipelineCall::HeldBytes() const {
+  if (translated_) return translated_->batch.bytes;
+  if (!unparsed_.empty()) return unparsed_.size();
+  const auto count = static_cast<size_t>((*message_)->operations_size());
+  const size_t covered = std::min(parts_bytes_, count * io::MemoryLimits::kRequestBytes);
+  return (root() == nullptr ? message_bytes_ : (*message_)->ByteSizeLong()) +
+         std::min(parts_bytes_ - covered, io::kSmallPartsBytesMax);
+}
+
 // The operations of a held message were not started, so they can be dropped.
 void PipelineCall::OnShutdown() {
-  message_.reset();
-  translated_.reset();
+  DropHeldMessage();
   if (!input_end_) input_end_ = GoingAway();
 }
 
@@ -123,6 +163,7 @@ void PipelineCall::Advance() {
 }
 
 void PipelineCall::Release() {
+  DropHeldMessage();
   if (caller_.header.session) server_->attachments()->Forget(caller_.header.session, lane_);
   ReleaseRequests();
   server_->inbox()->Post(io::LaneClosed{lane_});
@@ -132,6 +173,7 @@ void PipelineCall::Release() {
 
 void PipelineCall::PostHeldMessage() {
   if (!translated_) {
+    if (!ParseHeldMessage()) return;
     if (const Error error = CheckHeader(); !error.ok()) return EndWith(error);
     if (phase_ == Phase::kFirst) {
       if (caller_.header.session) return Attach();
@@ -139,6 +181,12 @@ void PipelineCall::PostHeldMessage() {
     }
     const auto count = static_cast<size_t>((*message_)->operations_size());
     if (operations_.size() + count > model::kLaneOutstandingMax) return;
+    // Each part gets a result, which may be far larger than it was on the wire.
+    if (parts_bytes_ > io::kLightLoadBytesMax &&
+        server_->options().memory->IsOverdrawn(io::MemoryUse::kReplies, tenant_) &&
+        !server_->call_memory()->MayTakeEvents(this, tenant_)) {
+      return;
+    }
     translated_ = Translate();
     if (!std::exchange(has_operations_, true)) {
       translated_->batch.from_new_connection = IsFirstOfItsConnection();
@@ -150,6 +198,7 @@ void PipelineCall::PostHeldMessage() {
   std::move(translated_->operations.begin(), translated_->operations.end(),
             std::back_inserter(operations_));
   translated_.reset();
+  KeepPartsUntilAnswered();
   AnswerRefused();
 }
 
@@ -161,7 +210,7 @@ void PipelineCall::KeepHeldMessage() {
   if (phase_ == Phase::kOpen && caller_.header.session && !MayBeOld()) RenewSession();
   const size_t count = translated_ ? translated_->operations.size()
                                    : static_cast<size_t>((*message_)->operations_size());
-  const size_t bytes = message_bytes_ + count * io::MemoryLimits::kRequestBytes;
+  const size_t bytes = HeldBytes() + count * io::MemoryLimits::kRequestBytes;
   if (bytes < io::kChargedBytesMin) return;
   const std::shared_ptr<io::MemoryAccount>& memory = server_->options().memory;
   // One tenant may exceed its share until it is overdrawn, but all tenants together must stay
@@ -171,8 +220,7 @@ void PipelineCall::KeepHeldMessage() {
     held_memory_.emplace(memory, io::MemoryUse::kFrames, tenant_, bytes);
     return;
   }
-  message_.reset();
-  translated_.reset();
+  DropHeldMessage();
   input_end_ = ToStatus(Error{
       .reason = Reason::kOverloaded,
       .detail = "so many large messages wait that the server has no memory to keep this one: open "
@@ -192,8 +240,7 @@ PipelineCall::Translated PipelineCall::Translate() {
   out.batch.waits_when_overloaded = true;
   out.batch.commit_timeout = kWriteDeadline;
   // Each request has a copy of the caller's identities.
-  out.batch.bytes = (root() == nullptr ? message_bytes_ : (*message_)->ByteSizeLong()) +
-                    count * IdentityBytes(caller_.identities);
+  out.batch.bytes = HeldBytes() + count * IdentityBytes(caller_.identities);
   out.batch.requests.reserve(count);
   out.operations.reserve(count);
   const base::Instant now = server_->options().now();
@@ -202,8 +249,8 @@ PipelineCall::Translated PipelineCall::Translate() {
         out.operations.emplace_back(base::InPlace([&] { return Operation{ShapeOf(in), now}; }));
     caller_.header.request = model::RequestId(static_cast<uint64_t>(in.request_id()));
     io::Request& request = out.batch.requests.emplace_back();
-    Error error = message_bytes_ > MessageBytesMax()
-                      ? OversizedMessage(message_bytes_, MessageBytesMax())
+    Error error = too_large_ != nullptr
+                      ? *too_large_
                       : FromProto(std::move(in), server_->options().value_bytes_max, &request);
     if (!error.ok()) {
       operation.refused = std::make_unique<Error>(std::move(error));

@@ -5,7 +5,8 @@
 //                  meanwhile
 //
 // If the client names a session, the call attaches to it first, and every command carries the
-// attachment. A message is translated once, however long it has to wait.
+// attachment. A message is translated once, however long it has to wait. One with very many parts
+// is held unparsed until the account has room for them.
 #ifndef PANDO_API_PIPELINE_H_
 #define PANDO_API_PIPELINE_H_
 
@@ -13,6 +14,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "api/arena_message.h"
@@ -59,6 +61,14 @@ class PipelineCall : public Call {
 
   size_t MessageBytesMax() const;
   bool holds_message() const { return message_ != nullptr || translated_; }
+  // Parses the held message if it is still unparsed. Returns false if it has to wait, or is
+  // dropped.
+  bool ParseHeldMessage();
+  // Returns about the memory of the held message, without what each request is charged for anyway.
+  size_t HeldBytes() const;
+  void DropHeldMessage();
+  // Drops the held message, and reads no more.
+  void EndInput(const model::Error& error);
   // Translates and posts the held message if there is room for it.
   void PostHeldMessage();
   // Renews the session for a message that has to wait, and charges the message. Refuses it if the
@@ -79,7 +89,10 @@ class PipelineCall : public Call {
   const model::LaneId lane_{server_->NextId()};
 
   std::unique_ptr<ArenaMessage<v1::PipelineRequest>> message_;  // until it is translated
-  size_t message_bytes_ = 0;              // as the client sent it, without a root
+  size_t message_bytes_ = 0;  // as the client sent it, without a root
+  std::string unparsed_;      // `message_` is empty until this is parsed.
+  // This is set if `message_` is only the outline of a message whose one operation is too large.
+  std::unique_ptr<model::Error> too_large_;
   std::optional<Translated> translated_;  // waits for room in the inbox
   bool has_waited_ = false;               // The held message could not be posted when it arrived.
   std::optional<io::Charge> held_memory_;

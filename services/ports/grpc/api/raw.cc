@@ -2,6 +2,8 @@
 
 #include <grpc/slice_buffer.h>
 
+#include <algorithm>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -12,8 +14,21 @@
 #include "api/decompress.h"
 #include "api/errors.h"
 #include "base/check.h"
+#include "transport/message_splitter.h"
 
 namespace pando::api {
+namespace {
+
+using transport::MessageSplitter;
+
+std::string JoinSlices(const grpc_slice_buffer& slices) {
+  std::string text;
+  text.reserve(slices.length);
+  for (const grpc_slice& slice : std::span(slices.slices, slices.count)) text += TextOf(slice);
+  return text;
+}
+
+}  // namespace
 
 Buffer MakeBuffer(std::span<const grpc::Slice> slices) {
   Buffer buffer(grpc_raw_byte_buffer_create(nullptr, 0));
@@ -29,33 +44,60 @@ model::Error OversizedMessage(size_t bytes, size_t bytes_max) {
           .oversized_message = true};
 }
 
-model::Error ReceivedMessage::Read(Buffer bytes, size_t decompressed_bytes_max) {
-  buffer_ = std::move(bytes);
-  const auto& [compression, slices] = buffer_->data.raw;
-  if (slices.count > 1) {
-    copy_.reserve(slices.length);
-    for (const grpc_slice& slice : std::span(slices.slices, slices.count)) copy_ += TextOf(slice);
-  }
-  text_ = slices.count == 1 ? TextOf(slices.slices[0]) : copy_;
-  if (compression == GRPC_COMPRESS_NONE || text_.empty()) return {};
-  std::string inflated;
-  PANDO_RETURN_IF_INVALID(
-      Decompress(text_, compression == GRPC_COMPRESS_GZIP, decompressed_bytes_max, &inflated));
-  text_ = copy_ = std::move(inflated);
-  return {};
-}
-
-model::Error ReceivedMessage::Parse(google::protobuf::Message* out) const {
-  if (out->ParseFromArray(text_.data(), static_cast<int>(text_.size()))) return {};
+model::Error MalformedMessage() {
   return InvalidArgument("the message is malformed, or has a string that is not UTF-8");
 }
 
-model::Error ParseMessage(Buffer bytes, size_t bytes_max, google::protobuf::Message* out) {
-  const size_t length = bytes->data.raw.slice_buffer.length;
-  if (length > bytes_max) return OversizedMessage(length, bytes_max);
-  ReceivedMessage message;
-  PANDO_RETURN_IF_INVALID(message.Read(std::move(bytes), bytes_max));
-  return message.Parse(out);
+std::unique_ptr<SplitMessage> SplitMessage::Begin(const Buffer& piece) {
+  if (piece->data.raw.slice_buffer.length != MessageSplitter::kHeadBytes) return nullptr;
+  std::string head = JoinSlices(piece->data.raw.slice_buffer);
+  const std::optional<size_t> size = MessageSplitter::SizeInHead(head);
+  return size ? std::make_unique<SplitMessage>(std::move(head), *size) : nullptr;
+}
+
+SplitMessage::SplitMessage(std::string head, size_t size)
+    : head_(std::move(head)),
+      tail_(MessageSplitter::kKeptBytes, '\0'),
+      size_(size),
+      missing_bytes_(size - head_.size()) {}
+
+bool SplitMessage::complete() const {
+  return missing_bytes_ == 0 || size_ > RequestBytesMax(model::kValueBytesHardMax);
+}
+
+void SplitMessage::Add(const Buffer& piece) {
+  const grpc_slice_buffer& slices = piece->data.raw.slice_buffer;
+  missing_bytes_ -= std::min(missing_bytes_, MessageSplitter::kPrefixBytes + slices.length);
+  if (missing_bytes_ > 0 || slices.length < tail_.size()) return;
+  tail_ = JoinSlices(slices).substr(slices.length - tail_.size());
+}
+
+model::Error ReceivedMessage::Read(Buffer bytes, size_t bytes_max) {
+  buffer_ = std::move(bytes);
+  const auto& [compression, slices] = buffer_->data.raw;
+  if (slices.count > 1) copy_ = JoinSlices(slices);
+  text_ = slices.count == 1 ? TextOf(slices.slices[0]) : copy_;
+  size_ = text_.size();
+  if (size_ == MessageSplitter::kHeadBytes + MessageSplitter::kKeptBytes) {
+    if (const auto size =
+            MessageSplitter::SizeInHead(text_.substr(0, MessageSplitter::kHeadBytes))) {
+      size_ = *size;
+      tail_ = text_.substr(MessageSplitter::kHeadBytes);
+      text_ = text_.substr(0, MessageSplitter::kKeptBytes);
+    }
+  }
+  if (compression == GRPC_COMPRESS_NONE || size_ == 0 || size_ > bytes_max) return {};
+  std::string inflated;
+  PANDO_RETURN_IF_INVALID(
+      Decompress(text_, compression == GRPC_COMPRESS_GZIP, bytes_max, &inflated));
+  text_ = copy_ = std::move(inflated);
+  size_ = text_.size();
+  return {};
+}
+
+model::Error ParseMessage(std::string_view text, google::protobuf::Message* out) {
+  if (out->ParseFromArray(text.data(), static_cast<int>(text.size()))) return {};
+  return MalformedMessage();
 }
 
 grpc::Slice SerializeMessage(const google::protobuf::Message& message) {

@@ -27,6 +27,8 @@ using Buffer = std::unique_ptr<grpc_byte_buffer, DestroyBuffer>;
 // Shares the memory of the slices. Several serialised messages in a row are parsed as one message
 // with the fields of all of them.
 Buffer MakeBuffer(std::span<const grpc::Slice> slices);
+// Copies a message that has been encoded in one or two parts.
+Buffer CopyToBuffer(std::string_view head, std::string_view tail = {});
 
 // This limits one message of a Pipeline. A transaction that sets or else creates a node has its
 // data twice, although its command has large data only once.
@@ -45,6 +47,31 @@ constexpr size_t RequestBytesMax(size_t value_bytes_max) {
 // The refusal of a message of `bytes`, which is more than `bytes_max`.
 model::Error OversizedMessage(size_t bytes, size_t bytes_max);
 
+// The refusal of bytes that are no message of the expected type.
+model::Error MalformedMessage();
+
+// SplitMessage collects the pieces of an oversized message (transport/message_splitter.h), and
+// keeps only its two ends.
+class SplitMessage {
+ public:
+  // Returns null unless `piece` is the head of a split message.
+  static std::unique_ptr<SplitMessage> Begin(const Buffer& piece);
+  SplitMessage(std::string head, size_t size);
+
+  // Returns true once no more pieces are needed. No server accepts a message beyond
+  // RequestBytesMax of the largest value, so the call need not wait for the rest of such a one.
+  bool complete() const;
+  void Add(const Buffer& piece);
+  // Returns what stands for the whole message in ReceivedMessage::Read.
+  Buffer Ends() const { return CopyToBuffer(head_, tail_); }
+
+ private:
+  const std::string head_;
+  std::string tail_;
+  const size_t size_;
+  size_t missing_bytes_;
+};
+
 // A client's message in one piece, and without compression.
 class ReceivedMessage {
  public:
@@ -52,26 +79,29 @@ class ReceivedMessage {
   ReceivedMessage(const ReceivedMessage&) = delete;
   ReceivedMessage& operator=(const ReceivedMessage&) = delete;
 
-  // Returns an error of Decompress, whose limit is `decompressed_bytes_max`.
-  [[nodiscard]] model::Error Read(Buffer bytes, size_t decompressed_bytes_max);
+  // Returns an error of Decompress, whose limit is `bytes_max`. A message that is larger than that
+  // as it was sent is not decompressed.
+  [[nodiscard]] model::Error Read(Buffer bytes, size_t bytes_max);
+  size_t size() const { return size_; }
+  // If size() is over `bytes_max`, these may be only the first and the last bytes of the message.
+  // Otherwise text() is all of it.
   std::string_view text() const { return text_; }
-  // Returns INVALID_ARGUMENT if the text is no such message.
-  [[nodiscard]] model::Error Parse(google::protobuf::Message* out) const;
+  std::string_view tail() const { return tail_; }
 
  private:
   Buffer buffer_;
   std::string copy_;
-  std::string_view text_;  // It lies in one of the other two.
+  // These lie in one of the other two.
+  std::string_view text_;
+  std::string_view tail_;
+  size_t size_ = 0;
 };
 
-// Reads a client's message. Returns an error of ReceivedMessage, or OversizedMessage.
-[[nodiscard]] model::Error ParseMessage(Buffer bytes, size_t bytes_max,
-                                        google::protobuf::Message* out);
+// Returns MalformedMessage if `text` is no such message. REQUIRES: MessageParts has measured it.
+[[nodiscard]] model::Error ParseMessage(std::string_view text, google::protobuf::Message* out);
 
 grpc::Slice SerializeMessage(const google::protobuf::Message& message);
 Buffer MakeBuffer(const google::protobuf::Message& message);
-// Copies a message that has been encoded in one or two parts.
-Buffer CopyToBuffer(std::string_view head, std::string_view tail = {});
 // Copies `head` and the text of `tail`, and shares the blocks of `tail`.
 Buffer RopeToBuffer(std::string_view head, base::Rope* tail);
 

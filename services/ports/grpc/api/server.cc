@@ -19,6 +19,8 @@
 #include "base/status.h"
 #include "model/limits.h"
 #include "transport/acceptor.h"
+#include "transport/message_splitter.h"
+#include "transport/split_hooks.h"
 
 namespace pando::api {
 namespace {
@@ -35,6 +37,7 @@ constexpr int kServerPingTimeoutMs = 10'000;
 constexpr int kHandshakeTimeoutMs = 10'000;
 constexpr int kConnectionIdleMs = 60'000;
 constexpr int kStreamsPerConnection = 1'000;
+static_assert(kStreamsPerConnection < transport::MessageSplitter::kIncompleteMessagesMax);
 // Limit for all headers of a call, with room for several credentials.
 constexpr size_t kMetadataBytesMax = 16 * model::kKiB;
 // Calls that gRPC can hand over without queueing them first.
@@ -123,8 +126,10 @@ absl::StatusOr<std::unique_ptr<Server>> Server::Start(Options options, io::Inbox
   limit_library();
   builder.SetResourceQuota(parts->quota);
   // The calls apply this server's own limit, so that a Pipeline survives an operation beyond it.
-  // Only gRPC itself can refuse a still larger message before it has taken up memory.
-  builder.SetMaxReceiveMessageSize(static_cast<int>(RequestBytesMax(model::kValueBytesHardMax)));
+  // gRPC's limit is only for a build of the library whose reads the splitter does not see.
+  transport::SplitMessagesAbove(RequestBytesMax(o.value_bytes_max));
+  builder.SetMaxReceiveMessageSize(static_cast<int>(
+      transport::MessageSplitter::SplitBytesMin(RequestBytesMax(model::kValueBytesHardMax))));
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0);
   // What would cost every call time. CallContext keeps the deadlines.
   builder.AddChannelArgument(GRPC_ARG_ENABLE_PER_MESSAGE_COMPRESSION, 0);

@@ -19,6 +19,7 @@
 #include "api/event_loop.h"
 #include "api/fan_out.h"
 #include "api/java_subjects.h"
+#include "api/message_parts.h"
 #include "api/server.h"
 #include "api/tenants.h"
 #include "io/inbox.h"
@@ -62,6 +63,7 @@ class ServerState {
   // The rest is for the loop.
   EventCache* event_cache() { return &event_cache_; }
   JavaSubjects* java_subjects() { return &java_subjects_; }
+  MessageParts* message_parts() { return &message_parts_; }
   Tenants* tenants() { return &tenants_; }
   CallMemory* call_memory() { return &call_memory_; }
   DelayedLeaves* delayed_leaves() { return &delayed_leaves_; }
@@ -90,6 +92,7 @@ class ServerState {
   // The loop's.
   EventCache event_cache_;
   JavaSubjects java_subjects_;
+  MessageParts message_parts_;
   Tenants tenants_{options_.namespaces};
   CallMemory call_memory_{this};
   DelayedLeaves delayed_leaves_{&loop_, inbox_};

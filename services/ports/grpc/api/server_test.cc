@@ -8,6 +8,7 @@
 #include <list>
 #include <memory>
 
+#include "api/message_parts.h"
 #include "api/testing/loopback.h"
 #include "codec/command.h"
 
@@ -47,7 +48,11 @@ TEST_F(Unary, SendsWriteAsCommandAndReturnsReply) {
   const io::RequestBatch batch = NextRequests();
   ASSERT_EQ(batch.requests.size(), 1u);
   EXPECT_FALSE(batch.lane);
-  EXPECT_EQ(batch.bytes, request.ByteSizeLong());
+  size_t parts_bytes = 0;
+  ASSERT_TRUE(MessageParts()
+                  .Measure(request.GetDescriptor(), request.SerializeAsString(), &parts_bytes)
+                  .ok());
+  EXPECT_EQ(batch.bytes, request.ByteSizeLong() + parts_bytes);
   const io::Request& posted = batch.requests[0];
   EXPECT_EQ(posted.token_hash.size(), 32u);
   // The default for calls without a deadline.

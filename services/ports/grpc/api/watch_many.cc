@@ -9,6 +9,8 @@ namespace pando::api {
 model::Error WatchManyCall::OnRequest(Buffer bytes) {
   v1::WatchManyRequest request;
   PANDO_RETURN_IF_INVALID(Parse(std::move(bytes), &request));
+  // The update is charged to the stream instead, for as long as it waits in the core.
+  large_parts_.reset();
   io::WatchUpdate update;
   PANDO_RETURN_IF_INVALID(FromProto(request, &update));
   PANDO_RETURN_IF_INVALID(AuthorizeInStream(request.header()));

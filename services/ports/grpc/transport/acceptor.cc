@@ -23,6 +23,7 @@
 #include "tls/openssl.h"
 #include "transport/close_hook.h"
 #include "transport/read_quantum.h"
+#include "transport/split_hooks.h"
 
 namespace pando::transport {
 namespace {
@@ -173,13 +174,17 @@ class Acceptor::Core {
     fcntl(fd, F_SETFD, FD_CLOEXEC);
     const std::shared_ptr<Handshakes> handshakes =
         speaks_tls ? options_.tls->handshakes() : nullptr;
-    if (!speaks_tls) ++*plaintext_open_;
+    if (!speaks_tls) {
+      ++*plaintext_open_;
+      BeginSplitting(fd);
+    }
     NotifyOnClose(fd,
                   [open = open_, plaintext = plaintext_open_, id = pending->id, handshakes, fd] {
                     if (handshakes != nullptr) {
                       handshakes->Forget(fd);
                     } else {
                       --*plaintext;
+                      EndSplitting(fd);
                     }
                     open->Remove(id);
                   });

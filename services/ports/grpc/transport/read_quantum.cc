@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "transport/split_hooks.h"
 
 namespace pando::transport {
 namespace {
@@ -116,5 +117,9 @@ bool EnableReadQuantum() {
 }  // namespace pando::transport
 
 extern "C" ssize_t recvmsg(int fd, msghdr* message, int flags) {
-  return pando::transport::ReceiveInTurn(fd, message, flags);
+  const ssize_t got = pando::transport::ReceiveInTurn(fd, message, flags);
+  if (got > 0 && flags == 0) {
+    pando::transport::SplitReceived(fd, *message, static_cast<size_t>(got));
+  }
+  return got;
 }

@@ -118,6 +118,24 @@ model::Stat Reader::Stat() {
   return stat;
 }
 
+void Reader::SkipBuffer() { Take(Length(1).value_or(0)); }
+
+size_t Reader::SkipStrings() {
+  const size_t count = Length(kIntBytes).value_or(0);
+  for (size_t i = 0; i < count; ++i) SkipBuffer();
+  return count;
+}
+
+size_t Reader::SkipAcl() {
+  const size_t count = Length(kAclEntryBytesMin).value_or(0);
+  for (size_t i = 0; i < count; ++i) {
+    Int();
+    SkipBuffer();
+    SkipBuffer();
+  }
+  return count;
+}
+
 PartHeader Reader::Part() {
   PartHeader header;
   header.type = static_cast<Opcode>(Int());

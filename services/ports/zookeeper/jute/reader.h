@@ -48,6 +48,10 @@ class Reader {
   // ZooKeeper's Stat of 68 bytes.
   model::Stat Stat();
   PartHeader Part();
+  // These allocate nothing. The last two return the number of elements that the vector announces.
+  void SkipBuffer();
+  size_t SkipStrings();
+  size_t SkipAcl();
 
  private:
   std::string_view Take(size_t bytes);
