@@ -169,6 +169,8 @@ Error CheckResponseBytes(const google::protobuf::RepeatedPtrField<v1::TransactOp
   return CheckPath(out->path);
 }
 
+Error ParseFrequent(auto& in, size_t value_bytes_max, model::Transaction* out);
+
 // Converts a request inside another one.
 Error ParseInner(auto& in, size_t value_bytes_max, auto* out) {
   if (in.has_header())
@@ -189,12 +191,18 @@ bool SharesData(const v1::TransactRequest& in) {
          otherwise.create().path().empty() && otherwise.create().data().empty();
 }
 
-Error Parse(const v1::TransactOperation& in, size_t value_bytes_max, model::Operation* out) {
+// These keep a part of a message mutable if the message is, so that its data can be moved.
+const auto& SetOf(const v1::TransactOperation& in) { return in.set(); }
+auto& SetOf(v1::TransactOperation& in) { return *in.mutable_set(); }
+const auto& ThenOf(const v1::TransactRequest& in) { return in.then_operations(); }
+auto& ThenOf(v1::TransactRequest& in) { return *in.mutable_then_operations(); }
+
+Error ParseOperation(auto& in, size_t value_bytes_max, model::Operation* out) {
   switch (in.operation_case()) {
     case v1::TransactOperation::kCreate:
       return ParseInner(in.create(), value_bytes_max, &out->emplace<model::Create>());
     case v1::TransactOperation::kSet:
-      return ParseInner(in.set(), value_bytes_max, &out->emplace<model::Set>());
+      return ParseInner(SetOf(in), value_bytes_max, &out->emplace<model::Set>());
     case v1::TransactOperation::kDelete:
       return ParseInner(in.delete_(), value_bytes_max, &out->emplace<model::Delete>());
     case v1::TransactOperation::kSetAcl:
@@ -212,13 +220,37 @@ Error Parse(const v1::TransactOperation& in, size_t value_bytes_max, model::Oper
       "an operation is empty, or of a kind that this server's version does not know");
 }
 
-Error Parse(const google::protobuf::RepeatedPtrField<v1::TransactOperation>& in,
-            size_t value_bytes_max, std::vector<model::Operation>* out) {
+Error ParseBranch(auto& in, size_t value_bytes_max, std::vector<model::Operation>* out) {
   PANDO_RETURN_IF_INVALID(CheckResponseBytes(in));
   out->reserve(static_cast<size_t>(in.size()));
-  for (const v1::TransactOperation& operation : in) {
-    PANDO_RETURN_IF_INVALID(Parse(operation, value_bytes_max, &out->emplace_back()));
+  for (auto& operation : in) {
+    PANDO_RETURN_IF_INVALID(ParseOperation(operation, value_bytes_max, &out->emplace_back()));
   }
+  return {};
+}
+
+Error ParseFrequent(auto& in, size_t value_bytes_max, model::Transaction* out) {
+  const auto operations = static_cast<size_t>(in.then_operations_size()) +
+                          static_cast<size_t>(in.else_operations_size());
+  if (static_cast<size_t>(in.compares_size()) > model::kTransactComparesMax ||
+      operations > model::kTransactOperationsMax) {
+    return {.reason = Reason::kTooLarge,
+            .detail = absl::StrCat("a transaction may have at most ", model::kTransactComparesMax,
+                                   " compares and ", model::kTransactOperationsMax, " operations")};
+  }
+  out->compares.reserve(static_cast<size_t>(in.compares_size()));
+  for (const v1::Compare& compare : in.compares()) {
+    PANDO_RETURN_IF_INVALID(Parse(compare, &out->compares.emplace_back()));
+  }
+  PANDO_RETURN_IF_INVALID(ParseBranch(ThenOf(in), value_bytes_max, &out->then_operations));
+  if (!SharesData(in))
+    return ParseBranch(in.else_operations(), value_bytes_max, &out->else_operations);
+  const auto& set = std::get<model::Set>(out->then_operations.front());
+  v1::TransactOperation create = in.else_operations(0);
+  create.mutable_create()->set_path(set.path);
+  PANDO_RETURN_IF_INVALID(
+      ParseOperation(std::as_const(create), value_bytes_max, &out->else_operations.emplace_back()));
+  std::get<model::Create>(out->else_operations.front()).data = set.data;
   return {};
 }
 
@@ -313,26 +345,7 @@ Error FromProto(const v1::SetAclRequest& in, model::SetAcl* out) {
 }
 
 Error FromProto(const v1::TransactRequest& in, size_t value_bytes_max, model::Transaction* out) {
-  const auto operations = static_cast<size_t>(in.then_operations_size()) +
-                          static_cast<size_t>(in.else_operations_size());
-  if (static_cast<size_t>(in.compares_size()) > model::kTransactComparesMax ||
-      operations > model::kTransactOperationsMax) {
-    return {.reason = Reason::kTooLarge,
-            .detail = absl::StrCat("a transaction may have at most ", model::kTransactComparesMax,
-                                   " compares and ", model::kTransactOperationsMax, " operations")};
-  }
-  out->compares.reserve(static_cast<size_t>(in.compares_size()));
-  for (const v1::Compare& compare : in.compares()) {
-    PANDO_RETURN_IF_INVALID(Parse(compare, &out->compares.emplace_back()));
-  }
-  PANDO_RETURN_IF_INVALID(Parse(in.then_operations(), value_bytes_max, &out->then_operations));
-  if (!SharesData(in)) return Parse(in.else_operations(), value_bytes_max, &out->else_operations);
-  const auto& set = std::get<model::Set>(out->then_operations.front());
-  v1::TransactOperation create = in.else_operations(0);
-  create.mutable_create()->set_path(set.path);
-  PANDO_RETURN_IF_INVALID(Parse(create, value_bytes_max, &out->else_operations.emplace_back()));
-  std::get<model::Create>(out->else_operations.front()).data = set.data;
-  return {};
+  return ParseFrequent(in, value_bytes_max, out);
 }
 
 Error FromProto(const v1::GetRequest& in, model::Get* out) { return ParseFrequent(in, 0, out); }
