@@ -94,6 +94,20 @@ func (b *backlog) take() ([]*operation, int64) {
 	return taken, b.unanswered[0].id
 }
 
+// noteHeld makes room for more messages when a response has arrived that has to wait for events.
+func (b *backlog) noteHeld(response *pandov1.PipelineResponse) {
+	b.mutex.Lock()
+	defer b.mutex.Unlock()
+	b.endMessages(response.Results[len(response.Results)-1].RequestId)
+	b.signal()
+}
+
+func (b *backlog) endMessages(answeredID int64) {
+	for len(b.messageEnds) > 0 && b.messageEnds[0] <= answeredID {
+		b.messageEnds = b.messageEnds[1:]
+	}
+}
+
 // answer passes the results of a message to their callers. Operations with a temporary error are
 // postponed; then answer returns the last such error, and the link has to be closed.
 func (b *backlog) answer(response *pandov1.PipelineResponse) error {
@@ -114,9 +128,7 @@ func (b *backlog) answer(response *pandov1.PipelineResponse) error {
 		}
 		o := b.unanswered[0]
 		b.unanswered = b.unanswered[1:]
-		if b.messageEnds[0] == result.RequestId {
-			b.messageEnds = b.messageEnds[1:]
-		}
+		b.endMessages(result.RequestId)
 		if result.GetError() == nil {
 			addHeader(result, response.Header)
 			if !o.ended {

@@ -155,6 +155,7 @@ func (l *link) receive() error {
 		l.session.heard(response.Header)
 		if l.heldCount.Load() > 0 || l.session.watches.hold(response.Header) != nil {
 			l.heldCount.Add(1)
+			l.session.backlog.noteHeld(response)
 			l.held.put(response)
 		} else if err := l.session.backlog.answer(response); err != nil {
 			return err

@@ -38,11 +38,14 @@ int64_t Backlog::first_outstanding() const {
   return last_request_id_ + 1;
 }
 
+void Backlog::Arrived(int64_t request_id) {
+  while (!message_ends_.empty() && message_ends_.front() <= request_id) message_ends_.pop_front();
+}
+
 std::shared_ptr<Operation> Backlog::Answered(int64_t request_id) {
   if (unanswered_.empty() || unanswered_.front()->request_id() != request_id) return nullptr;
   std::shared_ptr<Operation> operation = std::move(unanswered_.front());
   unanswered_.pop_front();
-  if (message_ends_.front() == request_id) message_ends_.pop_front();
   return operation;
 }
 

@@ -47,6 +47,8 @@ class Backlog final {
   // All operations with lower request ids are done.
   int64_t first_outstanding() const;
 
+  // Makes room for more messages, even if the answers up to this id still wait for events.
+  void Arrived(int64_t request_id);
   // Removes and returns the operation that was answered. Answers come in order: returns null if
   // this is not the next one.
   std::shared_ptr<Operation> Answered(int64_t request_id);

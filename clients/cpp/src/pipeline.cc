@@ -125,7 +125,11 @@ void Pipeline::Receive(v1::PipelineResponse response) {
     awaited_count_ -= response.results_size();
     silence_limit_->Reset();
     AnswerProbes(&response);
-    if (!response.results().empty()) handlers_.response(std::move(response));
+    if (!response.results().empty()) {
+      backlog_->Arrived(response.results().rbegin()->request_id());
+      handlers_.response(std::move(response));
+      Send();
+    }
     // The handler may block, and that time must not count as the server's silence.
     LimitSilence();
   } else {

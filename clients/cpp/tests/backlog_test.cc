@@ -86,10 +86,10 @@ TEST_F(BacklogTest, LimitsUnansweredMessagesAndOperations) {
   }
   for (size_t i = 0; i < Backlog::kUnansweredMax; ++i) Write();
   EXPECT_THAT(Take(), IsEmpty());
-  backlog_.Answered(1);
+  backlog_.Arrived(1);
   EXPECT_THAT(Take(), IsEmpty());
-  backlog_.Answered(2);
-  EXPECT_THAT(Take(), SizeIs(Backlog::kUnansweredMax - 2 * (Backlog::kMessagesMax - 1)));
+  backlog_.Arrived(2);
+  EXPECT_THAT(Take(), SizeIs(Backlog::kUnansweredMax - 2 * Backlog::kMessagesMax));
   EXPECT_THAT(Take(), IsEmpty());
 }
 

@@ -96,14 +96,18 @@ export class Backlog {
     return first?.requestId ?? this.#lastRequestId + 1n;
   }
 
+  /** Makes room for more messages, even if the answers up to this id still wait for events. */
+  arrived(requestId: bigint): void {
+    while (this.#messageEnds.first !== undefined && this.#messageEnds.first <= requestId) {
+      this.#messageEnds.shift();
+    }
+  }
+
   /** Removes and returns the operation that an answer is for. Answers arrive in order. */
   answered(requestId: bigint): Operation {
     const operation = this.#unanswered.shift();
     if (operation?.requestId !== requestId) {
       throw new Error(`answer ${requestId} came where ${operation?.requestId} was due`);
-    }
-    if (this.#messageEnds.first === requestId) {
-      this.#messageEnds.shift();
     }
     return operation;
   }

@@ -158,12 +158,15 @@ export class Pipeline {
     if (this.#checks.length > 0) {
       response.results = this.#takeChecks(response);
     }
-    if (response.results.length > 0) {
+    const last = response.results.at(-1);
+    if (last !== undefined) {
+      this.#backlog.arrived(last.requestId);
       this.#host.hold(
         response.header,
         () => this.#answer(response),
         () => {}, // the operations are resent
       );
+      this.send();
     }
   }
 

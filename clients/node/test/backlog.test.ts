@@ -82,9 +82,9 @@ test("the numbers of unanswered messages and operations are limited", () => {
   }
   writes(backlog, UNANSWERED_MAX);
   assert.deepEqual(take(backlog), []);
-  backlog.answered(1n);
+  backlog.arrived(1n);
   assert.deepEqual(take(backlog), []);
-  backlog.answered(2n);
-  assert.equal(take(backlog).length, UNANSWERED_MAX - 2 * (MESSAGES_MAX - 1));
+  backlog.arrived(2n);
+  assert.equal(take(backlog).length, UNANSWERED_MAX - 2 * MESSAGES_MAX);
   assert.deepEqual(take(backlog), []);
 });

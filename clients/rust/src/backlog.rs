@@ -213,6 +213,12 @@ impl Backlog {
                 let _ = caller.send(result); // It fails if the caller has given up.
             }
         }
+        // This makes room for more messages, even if the results still wait for events.
+        let last_id = response.results.last().map_or(0, |result| result.request_id);
+        queues.message_ends.retain(|end| *end > last_id);
+        if !queues.waiting.is_empty() {
+            self.wake.notify_one();
+        }
     }
 
     /// Passes the results of a message to their callers. Operations with a temporary error are sent
@@ -229,7 +235,6 @@ impl Backlog {
             let Some(asked) = asked else {
                 return Err(Error::no_server(format!("answer {id} is out of order")));
             };
-            queues.message_ends.pop_front_if(|end| *end == id);
             let mut header = response.header.unwrap_or_default();
             header.revision = result.revision;
             let answer = match result.result {

@@ -89,15 +89,19 @@ final class Backlog {
     return first == null ? lastRequestId + 1 : first.requestId();
   }
 
+  /** Makes room for more messages, even if the answers up to this id still wait for events. */
+  void arrived(long requestId) {
+    while (!messageEnds.isEmpty() && messageEnds.element() <= requestId) {
+      messageEnds.remove();
+    }
+  }
+
   /** Removes and returns the operation that an answer is for. Answers arrive in order. */
   Operation<?> answered(long requestId) {
     Operation<?> operation = unanswered.remove();
     if (operation.requestId() != requestId) {
       throw new IllegalStateException(
           "answer " + requestId + " came where " + operation.requestId() + " was due");
-    }
-    if (messageEnds.element() == requestId) {
-      messageEnds.remove();
     }
     return operation;
   }

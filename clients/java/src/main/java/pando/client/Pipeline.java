@@ -142,7 +142,9 @@ final class Pipeline {
       limit.reset();
       PipelineResponse rest = awaitsCheck() ? answerChecks(response) : response;
       if (rest.getResultsCount() > 0) {
+        backlog.arrived(rest.getResultsList().getLast().getRequestId());
         link.hold(rest.getHeader(), () -> answer(rest), lost -> {});
+        send();
       }
     } else {
       lease.heard(response.getHeader());

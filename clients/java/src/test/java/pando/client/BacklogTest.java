@@ -83,10 +83,10 @@ class BacklogTest {
     }
     add(Backlog.UNANSWERED_MAX);
     assertEquals(List.of(), take());
-    backlog.answered(1);
+    backlog.arrived(1);
     assertEquals(List.of(), take());
-    backlog.answered(2);
-    assertEquals(Backlog.UNANSWERED_MAX - 2 * (Backlog.MESSAGES_MAX - 1), take().size());
+    backlog.arrived(2);
+    assertEquals(Backlog.UNANSWERED_MAX - 2 * Backlog.MESSAGES_MAX, take().size());
     assertEquals(List.of(), take());
   }
 }

@@ -21,6 +21,7 @@ import static pando.client.World.until;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -76,7 +77,9 @@ class CredentialsTest {
   private String refusal(Class<? extends PandoException> kind, Options.Builder options, String says)
       throws Throwable {
     // A failure that waits for the connect timeout is Unavailable.
-    options.connectTimeout(kind == PandoException.Invalid.class ? PATIENCE : ms(3000));
+    // The first handshake of a JVM on a busy machine takes seconds.
+    Duration wait = ms(says.equals(EXPIRED) ? 8000 : 3000);
+    options.connectTimeout(kind == PandoException.Invalid.class ? PATIENCE : wait);
     String message = fails(0, 10_000, kind, () -> world.connect(options)).getMessage();
     assertTrue(message.contains(says), message);
     return message;
