@@ -43,15 +43,21 @@ target_link_libraries(pando_cli_core PUBLIC pando_load ${libraries} nlohmann_jso
 
 # This code mostly waits for a server or for its user.
 cli_library(pando_cli -O0 backup certs commands console dev doctor ensemble http setup txn)
-target_link_libraries(pando_cli PUBLIC pando_cli_core CLI11::CLI11
+# This is the largest unit. It takes the flags of pando_cli_core without depending on that target.
+# Otherwise it would be compiled last, while the other processors idle.
+target_link_libraries(pando_cli INTERFACE pando_cli_core PUBLIC CLI11::CLI11
   PRIVATE Boost::headers absl::time)
+foreach(kind INCLUDE_DIRECTORIES COMPILE_DEFINITIONS COMPILE_OPTIONS)
+  set_property(TARGET pando_cli APPEND PROPERTY ${kind} $<TARGET_PROPERTY:pando_cli_core,INTERFACE_${kind}>)
+endforeach()
+target_include_directories(pando_cli SYSTEM PRIVATE $<TARGET_PROPERTY:pando_protos,INTERFACE_SYSTEM_INCLUDE_DIRECTORIES>)
+add_dependencies(pando_cli pando_generate_protos)
 # The version is a unit of its own, so that a new one compiles nothing else.
 set_source_files_properties(commands/version.cc PROPERTIES SKIP_PRECOMPILE_HEADERS ON
   COMPILE_DEFINITIONS PANDO_VERSION="${PROJECT_VERSION}")
 
 file(GLOB page CONFIGURE_DEPENDS console/page/*)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
-# Without DEPENDS_EXPLICIT_ONLY, the largest unit would wait for all libraries, and then run alone.
 add_custom_command(OUTPUT ${embedded} DEPENDS_EXPLICIT_ONLY
   COMMAND ${CMAKE_COMMAND} -DFOLDER=${CMAKE_CURRENT_SOURCE_DIR}/console/page -DOUTPUT=${embedded}
     -P ${CMAKE_CURRENT_SOURCE_DIR}/console/embed.cmake
