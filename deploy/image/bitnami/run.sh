@@ -23,7 +23,8 @@ set_initial_acl() {
   until restrict_first_nodes "$address"; do
     kill -0 $$ 2>/dev/null || return 0
     if ((error != connection_loss)); then
-      kill $$
+      # The message comes first, because the container ends with the server.
+      trap 'kill $$' EXIT
       fail "stopping the server: ZOO_ENABLE_AUTH is on, but the first user of ZOO_SERVER_USERS cannot set the ACL of /: $(error_name)"
     fi
     sleep 0.2
