@@ -568,6 +568,8 @@ class PutBack(RepairTest):
             server.data_dir.rename(self.folder / f"old-{server.id}")
             server.flags = [flag for flag in server.flags if "--cluster-id" not in flag]
             server.spawn()
+        harness.wait_until(lambda: first.pando("bootstrap", check=False).returncode == 0,
+                           "a bootstrap")
         for server in self.servers:
             server.wait_ready()
         first.stop()
