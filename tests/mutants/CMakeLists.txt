@@ -17,3 +17,5 @@ list(FILTER sources EXCLUDE REGEX "/testing/|_(test|bench)\\.cc$")
 add_executable(sim_mutants EXCLUDE_FROM_ALL main.cc ${sources})
 target_compile_definitions(sim_mutants PRIVATE PANDO_MUTANTS)
 target_link_libraries(sim_mutants PRIVATE pando_sim_commands pando_warnings)
+# GCC merges the code of two of abseil's B-trees in this unit, and then misjudges the size of a node.
+target_compile_options(sim_mutants PRIVATE -Wno-array-bounds)
