@@ -294,7 +294,7 @@ spec:
                   esac
                 done
               }
-              if [ -z "${PANDO_PEER_TLS_CERT:-}" ]; then add_if_waiting & fi
+              if [ -z "${HAS_PEER_CERTIFICATE:-}" ]; then add_if_waiting & fi
               exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"
           env:
             - name: POD_NAME

@@ -108,13 +108,13 @@ class Start(Script):
         (self.bin / "pando").write_text(FAKE.replace("exit 69", 'echo "$WHY"; exit 69'))
         add = "pando --endpoints pando:7400 member add 4 pando-4.peers:7401 --voter"
         for why, certificate, adds in (("run `pando member add`", "", True),
-                                       ("run `pando member add`", "tls.crt", False),
+                                       ("run `pando member add`", "yes", False),
                                        ("the server knows no leader", "", False)):
             (self.folder / "calls").unlink(missing_ok=True)
             self.answer("sleep")
             _, _, calls = self.run_script(
                 POD_NAME="pando-4", PANDO_DATA_DIR=str(self.data), WHY=why,
-                PANDO_ADVERTISE_PEER="pando-4.peers:7401", PANDO_PEER_TLS_CERT=certificate,
+                PANDO_ADVERTISE_PEER="pando-4.peers:7401", HAS_PEER_CERTIFICATE=certificate,
                 TURNS="300" if adds else "10")
             self.assertEqual(add in calls, adds, (why, certificate))
 

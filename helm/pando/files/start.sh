@@ -30,5 +30,5 @@ add_if_waiting() {
     esac
   done
 }
-if [ -z "${PANDO_PEER_TLS_CERT:-}" ]; then add_if_waiting & fi
+if [ -z "${HAS_PEER_CERTIFICATE:-}" ]; then add_if_waiting & fi
 exec pandod --id "$id" --join "$JOIN_SERVICE" --join-as voter "$@"

@@ -117,6 +117,8 @@ overrides the chart. */}}
 - name: PANDO_TLS_OPTIONAL
   value: zookeeper
 {{- end }}
+- name: HAS_PEER_CERTIFICATE
+  value: "yes"
 - name: PANDO_PEER_TLS_CA
   value: /etc/pando/tls/ca.crt
 - name: PANDO_PEER_TLS_CERT
