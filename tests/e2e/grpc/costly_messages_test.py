@@ -153,7 +153,6 @@ class CostlyMessages(harness.TestCase):
         for method in api.RPCS:
             self.flood(method)
 
-    @harness.smoke
     def test_the_largest_transactions_succeed_in_turn(self):
         checks = api.encode("TransactRequest", {"then_operations": [{"check": {"path": "/n"}}]})
         transaction = checks * 131_072
