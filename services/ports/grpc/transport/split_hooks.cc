@@ -9,6 +9,7 @@
 #include <string_view>
 #include <unordered_map>
 
+#include "absl/base/dynamic_annotations.h"
 #include "base/check.h"
 #include "base/mutex.h"
 #include "transport/message_splitter.h"
@@ -59,6 +60,14 @@ MessageSplitter* SplitterOfTls(SSL* connection) {
   return splitter;
 }
 
+// gRPC passes its buffers between threads by means that TSan does not see. TSan would stall the
+// server for seconds while it builds a report that it then suppresses.
+void RewriteBufferOfGrpc(MessageSplitter* splitter, std::span<char> bytes) {
+  ABSL_ANNOTATE_IGNORE_READS_AND_WRITES_BEGIN();
+  splitter->Rewrite(bytes);
+  ABSL_ANNOTATE_IGNORE_READS_AND_WRITES_END();
+}
+
 int ReadTlsAndSplit(SSL* connection, void* buffer, int size) {
   using Function = int (*)(SSL*, void*, int);
   static const auto kNext = reinterpret_cast<Function>(dlsym(RTLD_NEXT, "SSL_read"));
@@ -66,7 +75,7 @@ int ReadTlsAndSplit(SSL* connection, void* buffer, int size) {
   const int got = kNext(connection, buffer, size);
   if (got <= 0 || unsplit_bytes_max == 0) return got;
   if (MessageSplitter* const splitter = SplitterOfTls(connection)) {
-    splitter->Rewrite({static_cast<char*>(buffer), static_cast<size_t>(got)});
+    RewriteBufferOfGrpc(splitter, {static_cast<char*>(buffer), static_cast<size_t>(got)});
   }
   return got;
 }
@@ -94,7 +103,7 @@ void SplitReceived(int fd, const msghdr& message, size_t bytes) {
   if (splitter == nullptr) return;
   for (const iovec* buffer = message.msg_iov; bytes > 0; ++buffer) {
     const size_t filled = std::min(bytes, buffer->iov_len);
-    splitter->Rewrite({static_cast<char*>(buffer->iov_base), filled});
+    RewriteBufferOfGrpc(splitter, {static_cast<char*>(buffer->iov_base), filled});
     bytes -= filled;
   }
 }
