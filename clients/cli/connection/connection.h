@@ -172,27 +172,38 @@ class Connection {
   // returns an error. If the servers cannot give a later page, it starts again, until the timeout.
   // So `take` never sees a part of a list, and may be as slow as it likes.
   template <class Stub, class Request, class Response, class Take>
-  absl::Status ForEachPage(Method<Stub, Request, Response> method, Request request,
+  absl::Status ForEachPage(Method<Stub, Request, Response> method, const Request& request,
                            const Take& take) {
+    const auto turn = [](const Response& page, Request* next) {
+      next->set_page_token(page.next_page_token());
+      return !page.next_page_token().empty();
+    };
+    return ForEachPage(method, request, take, turn);
+  }
+  // `turn` makes the request for the page after the one that it is given, or returns false.
+  template <class Stub, class Request, class Response, class Take, class Turn>
+  absl::Status ForEachPage(Method<Stub, Request, Response> method, const Request& first,
+                           const Take& take, const Turn& turn) {
     const Clock::time_point restart_until = Clock::now() + options_.timeout;
+    Request request = first;
     std::vector<std::string> pages;  // They are serialized, which takes a fraction of the memory.
     Response page;
-    do {
+    for (bool has_more = true; has_more;) {
       const absl::Status read = Call(CallKind::kRead, method, request, &page);
       if (read.ok()) {
         pages.push_back(page.SerializeAsString());
-        request.set_page_token(page.next_page_token());
+        has_more = turn(page, &request);
       } else if (pages.empty() || refusal_.reason != "COMPACTED") {
         return read;
       } else if (Clock::now() < restart_until) {
         pages.clear();
-        request.clear_page_token();
+        request = first;
       } else {
         return absl::FailedPreconditionError(
             "the tree changes too fast to read this list at one revision: try again, or raise "
             "--timeout (COMPACTED)");
       }
-    } while (pages.empty() || !request.page_token().empty());
+    }
     for (const std::string& bytes : pages) {
       CHECK(page.ParseFromString(bytes));
       PANDO_RETURN_IF_ERROR(take(page));

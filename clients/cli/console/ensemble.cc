@@ -79,6 +79,8 @@ Response GetSessions(const Exchange& exchange) {
         exchange.Text("after"), &v1::ListSessionsRequest::set_after_session_id, &request);
     if (wrong) return *wrong;
   }
+  if (const absl::Status taken = exchange.TakePageToken(&request); !taken.ok())
+    return Invalid(taken);
   return exchange.Read(&Inspection::ListSessions, request);
 }
 
@@ -124,6 +126,8 @@ Response GetQueue(const Exchange& exchange) {
 Response GetNamespaces(const Exchange& exchange) {
   v1::ListNamespacesRequest request;
   request.set_after(exchange.Text("after"));
+  if (const absl::Status taken = exchange.TakePageToken(&request); !taken.ok())
+    return Invalid(taken);
   return exchange.Read(&v1::NamespaceService::Stub::ListNamespaces, request);
 }
 

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absl/strings/escaping.h"
 #include "absl/strings/numbers.h"
 #include "cli/console/backend.h"
 #include "cli/console/http.h"
@@ -43,6 +44,12 @@ struct Exchange {
   int64_t Number(std::string_view name, int64_t otherwise = 0) const {
     int64_t number = 0;
     return absl::SimpleAtoi(Text(name), &number) ? number : otherwise;
+  }
+  template <class In>
+  absl::Status TakePageToken(In* in) const {
+    if (absl::WebSafeBase64Unescape(Text("page_token"), in->mutable_page_token()))
+      return absl::OkStatus();
+    return absl::InvalidArgumentError("page_token is not the next_page_token of a response");
   }
   subtree::OnLoss OnLoss() const {
     return Flag("no_undo") ? subtree::OnLoss::kIgnore : subtree::OnLoss::kRefuse;

@@ -95,13 +95,6 @@ int32_t PageSizeOf(const Exchange& exchange) {
       std::min(exchange.Number("page_size"), static_cast<int64_t>(model::kListPageMax)));
 }
 
-template <class In>
-absl::Status TakePageToken(const Exchange& exchange, In* request) {
-  return absl::WebSafeBase64Unescape(exchange.Text("page_token"), request->mutable_page_token())
-             ? absl::OkStatus()
-             : absl::InvalidArgumentError("page_token is not the next_page_token of a response");
-}
-
 absl::Status CheckNullHasNoBody(const Exchange& exchange) {
   return exchange.Flag("null") && !exchange.request.body.empty()
              ? absl::InvalidArgumentError("a request with ?null cannot have a body")
@@ -158,7 +151,7 @@ Response GetChildren(const Exchange& exchange) {
   request.set_page_size(PageSizeOf(exchange));
   request.set_with_stat(exchange.Flag("with_stat"));
   request.set_with_data(exchange.Flag("with_data"));
-  if (const absl::Status taken = TakePageToken(exchange, &request); !taken.ok()) {
+  if (const absl::Status taken = exchange.TakePageToken(&request); !taken.ok()) {
     return Invalid(taken);
   }
   return exchange.Read(&Tree::List, request);
@@ -185,7 +178,7 @@ Response GetHistory(const Exchange& exchange) {
   request.set_page_size(PageSizeOf(exchange));
   request.set_since_ms(exchange.Number("since_ms"));
   request.set_without_data(exchange.Flag("without_data"));
-  if (const absl::Status taken = TakePageToken(exchange, &request); !taken.ok()) {
+  if (const absl::Status taken = exchange.TakePageToken(&request); !taken.ok()) {
     return Invalid(taken);
   }
   return exchange.Read(&History::ListChanges, request);

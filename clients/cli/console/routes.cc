@@ -66,11 +66,11 @@ constexpr Entry kEntries[] = {
     {"GET", "/v1/search/", "", "name$ data$ limit#", GetMatches},
     {"GET", "/v1/locks/", "", "", GetLocks},
     {"GET", "/v1/queues/", "", "", GetQueue},
-    {"GET", "/v1/sessions", "", "page_size# after$", GetSessions},
+    {"GET", "/v1/sessions", "", "page_size# after$ page_token$", GetSessions},
     {"GET", "/v1/sessions/", "", "", GetSession},
     {"DELETE", "/v1/sessions/", "", "", DeleteSession},
     {"GET", "/v1/heaviest", "", "", GetHeaviest},
-    {"GET", "/v1/namespaces", "", "after$", GetNamespaces},
+    {"GET", "/v1/namespaces", "", "after$ page_token$", GetNamespaces},
     {"GET", "/v1/status", "", "", GetStatus},
     {"GET", "/v1/whoami", "", "", GetWhoAmI},
 };

@@ -109,16 +109,19 @@ std::string ClientText(const v1::SessionDetails& session) {
 
 absl::StatusOr<std::map<int64_t, v1::SessionDetails>> FetchSessionDetails(Connection* connection) {
   std::map<int64_t, v1::SessionDetails> sessions;
-  v1::ListSessionsRequest request;
-  v1::ListSessionsResponse response;
-  do {
-    PANDO_RETURN_IF_ERROR(
-        connection->Call(CallKind::kRead, &InspectionStub::ListSessions, request, &response));
-    for (v1::SessionDetails& session : *response.mutable_sessions()) {
-      request.set_after_session_id(session.session_id());
-      sessions[request.after_session_id()] = std::move(session);
-    }
-  } while (response.has_more());
+  PANDO_RETURN_IF_ERROR(connection->ForEachPage(
+      &InspectionStub::ListSessions, v1::ListSessionsRequest(),
+      [&](const v1::ListSessionsResponse& page) {
+        for (const v1::SessionDetails& session : page.sessions())
+          sessions[session.session_id()] = session;
+        return absl::OkStatus();
+      },
+      [](const v1::ListSessionsResponse& page, v1::ListSessionsRequest* next) {
+        if (!page.has_more() || page.sessions().empty()) return false;
+        next->set_after_session_id(page.sessions().rbegin()->session_id());
+        next->set_page_token(page.next_page_token());
+        return true;
+      }));
   return sessions;
 }
 

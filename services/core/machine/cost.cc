@@ -111,8 +111,8 @@ uint64_t CostOfQuery(const State& state, const model::ListEphemerals& list) {
 }
 
 uint64_t CostOfQuery(const State& state, const model::InspectSessions& inspect) {
-  return std::min<uint64_t>(model::kInspectedMax, inspect.only ? CostOfEnding(state, inspect.only)
-                                                               : 1 + state.sessions().size());
+  if (!inspect.only) return 1 + state.sessions().size();
+  return std::min<uint64_t>(model::kInspectedMax, CostOfEnding(state, inspect.only));
 }
 
 uint64_t CostOfQuery(const State& state, const model::ListNamespaces&) {

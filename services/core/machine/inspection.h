@@ -9,7 +9,8 @@
 
 namespace pando::machine {
 
-model::Reply Inspect(const State& state, const model::InspectSessions& inspect);
+model::Reply Inspect(const State& state, model::Revision applied,
+                     const model::InspectSessions& inspect);
 model::Reply Inspect(const State& state, const Permissions& permissions,
                      const model::ListNamespaces& list);
 

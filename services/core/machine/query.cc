@@ -377,10 +377,6 @@ Reply Answer(const State& state, const Permissions& permissions, const model::Ge
   return reply;
 }
 
-Reply Answer(const State& state, const Permissions&, const model::InspectSessions& inspect) {
-  return Inspect(state, inspect);
-}
-
 Reply Answer(const State& state, const Permissions& permissions,
              const model::ListNamespaces& list) {
   return Inspect(state, permissions, list);
@@ -443,8 +439,10 @@ Reply Machine::LaterPage(const model::Query& query, ChangesSince changes) const 
 Reply Machine::AnswerQuery(const model::Query& query) const {
   const Permissions permissions(state_, query.identities);
   Reply reply = std::visit(
-      base::Overloaded{[&](const model::ReadMany& many) { return AnswerEach(query, many); },
-                       [&](const auto& body) { return Answer(state_, permissions, body); }},
+      base::Overloaded{
+          [&](const model::ReadMany& many) { return AnswerEach(query, many); },
+          [&](const model::InspectSessions& inspect) { return Inspect(state_, applied_, inspect); },
+          [&](const auto& body) { return Answer(state_, permissions, body); }},
       query.body);
   reply.revision = applied_;
   return reply;

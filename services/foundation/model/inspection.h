@@ -32,6 +32,13 @@ struct SessionClient {
   friend bool operator==(const SessionClient&, const SessionClient&) = default;
 };
 
+// These digests of a list's rows show whether two pages are of the same list.
+struct PageDigests {
+  uint64_t with_page = 0;   // This covers the page and all rows after it.
+  uint64_t after_page = 0;  // This covers only the rows after the page.
+  friend bool operator==(const PageDigests&, const PageDigests&) = default;
+};
+
 struct InspectedSessions {
   struct Session {
     SessionId session;
@@ -44,6 +51,7 @@ struct InspectedSessions {
   };
   std::vector<Session> sessions;  // in the order of their ids
   bool has_more = false;
+  PageDigests digests = {};
   friend bool operator==(const InspectedSessions&, const InspectedSessions&) = default;
 };
 
@@ -57,6 +65,7 @@ struct NamespacesResult {
   };
   std::vector<Row> namespaces;  // in the order of their paths
   bool has_more = false;
+  PageDigests digests = {};
   friend bool operator==(const NamespacesResult&, const NamespacesResult&) = default;
 };
 

@@ -74,6 +74,8 @@ inline constexpr size_t kTokenBytes = 16;
 inline constexpr size_t kClientNameBytesMax = 256;
 // One page of an inspection: sessions, a session's ephemeral nodes, or watches.
 inline constexpr size_t kInspectedMax = 1'000;
+// A page of sessions or namespaces ends with the row that passes this size in memory.
+inline constexpr size_t kInspectedBytesMax = 3 * kMiB;
 
 // Namespaces. The members of one are limited like an ACL.
 inline constexpr size_t kNamespacesMax = 1'000;
@@ -168,8 +170,8 @@ inline constexpr size_t kPinnedLogBytesMax = 1024 * kMiB;
 // they are coalesced.
 inline constexpr size_t kStoreWindowBytesMax = 32 * kMiB;
 inline constexpr size_t kSnapshotsKept = 2;
-// A restored ensemble starts this far above its backup, beyond all revisions that the old ensemble
-// may have assigned since. At 100,000 changes a second, that is four months' worth.
+// An ensemble starts this far above the last known revision or zxid if no clock says where to start
+// (machine/first_revision.h). At 100,000 changes a second, that is four months' worth.
 inline constexpr uint64_t kRestoreRevisionGap = 1'000'000'000'000;
 // The highest revision of a backup that can be restored. Leaves enough of a revision's 63 bits.
 inline constexpr uint64_t kRestoreRevisionMax = uint64_t{1} << 62;

@@ -55,11 +55,12 @@ struct ListSessions {};
 // A page of sessions with their clients. Returns InspectedSessions. For administrators only.
 struct InspectSessions {
   SessionId after;
-  SessionId only;          // if set: this one, with its ephemeral nodes, or SESSION_EXPIRED
-  uint32_t page_size = 0;  // 0, or more than kInspectedMax: that many
+  SessionId only;           // if set: this one, with its ephemeral nodes, or SESSION_EXPIRED
+  uint32_t page_size = 0;   // If it is 0, the page has as many as fit kInspectedBytesMax.
+  Revision opened_by = {};  // If it is set, sessions that were opened later are left out.
 };
 // The namespaces of which the caller is a member, or all for an administrator. Returns a
-// NamespacesResult of about kListPageBytesMax at most.
+// NamespacesResult of about kInspectedBytesMax at most.
 struct ListNamespaces {
   std::string top;    // if not empty: this one, or NO_NODE or PERMISSION_DENIED
   std::string after;  // the page starts after this path

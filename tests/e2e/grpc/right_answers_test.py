@@ -4,7 +4,7 @@ import itertools
 
 import harness
 from harness import api
-from harness.shared_server import SharedServerTest, identity
+from harness.shared_server import SUPER, SharedServerTest, identity
 
 ANN = "ann:secret"
 ONLY_ANN = [{"permissions": 31, "identity": identity(ANN)}]
@@ -153,15 +153,34 @@ class OneServer(SharedServerTest):
                 self.assertEqual(call.finish().reason, "PERMISSION_DENIED")
 
     def test_pages_of_sessions_are_those_of_the_first_page_or_fail(self):
-        last = [self.nobody.with_session() for _ in range(3)][-1]
-        whole = self.super.ask("SessionService/List")["sessions"]
-        first = self.super.ask("SessionService/List", page_size=1)
-        self.nobody.with_session()
-        rest = {"page_token": first["next_page_token"]}
-        self.assertEqual(
-            first["sessions"] + self.super.ask("SessionService/List", **rest)["sessions"], whole)
-        last.ask("SessionService/Close")
-        self.assertEqual(self.super.call("SessionService/List", **rest).reason, "COMPACTED")
+        for method in "SessionService/List", "InspectionService/ListSessions":
+            last = [self.nobody.with_session() for _ in range(3)][-1]
+            whole = self.super.ask(method)["sessions"]
+            first = self.super.ask(method, page_size=1)
+            self.nobody.with_session()
+            rest = {"page_token": first["next_page_token"]}
+            self.assertEqual(first["sessions"] + self.super.ask(method, **rest)["sessions"], whole)
+            last.ask("SessionService/Close")
+            self.assertEqual(self.super.call(method, **rest).reason, "COMPACTED")
+
+
+class ManyNamespaces(SharedServerTest):
+    def test_pages_are_those_of_the_first_page_or_fail(self):
+        members = [{"identity": {"scheme": "sasl", "id": f"{number:0110}"},
+                    "role": "NAMESPACE_ROLE_READ"} for number in range(128)]
+        paths = [f"/{number:03}" for number in range(160)]
+        for path in paths:
+            self.super.ask("NamespaceService/CreateNamespace", path=path, members=members)
+        method = "NamespaceService/ListNamespaces"
+        first = self.super.ask(method)
+        rest = {"after": first["namespaces"][-1]["path"], "page_token": first["next_page_token"]}
+        self.super.ask("TreeService/Create", path=f"{paths[-1]}/usage")
+        listed = first["namespaces"] + self.super.ask(method, **rest)["namespaces"]
+        self.assertEqual([one["path"] for one in listed], paths)
+        self.super.ask("NamespaceService/Revoke", path=paths[-1], identity=members[0]["identity"])
+        self.assertEqual(self.super.call(method, **rest).reason, "COMPACTED")
+        shown = self.server.pando("--auth=digest:" + SUPER, "-o", "raw", "namespace", "ls").stdout
+        self.assertEqual([line.split()[0] for line in shown.splitlines()], paths)
 
 
 if __name__ == "__main__":

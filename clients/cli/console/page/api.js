@@ -91,7 +91,8 @@ export async function writeIf(path, subject, number, operation) {
 export async function allNamespaces(as) {
   let all = [];
   for (let page = { has_more: true }; page.has_more; all = all.concat(page.namespaces)) {
-    page = await call("GET", url("namespaces", "", { after: all.at(-1)?.path ?? "" }), { as });
+    const place = { after: all.at(-1)?.path ?? "", page_token: page.next_page_token ?? "" };
+    page = await call("GET", url("namespaces", "", place), { as });
   }
   return all;
 }

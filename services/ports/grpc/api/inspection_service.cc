@@ -5,12 +5,15 @@
 #include <functional>
 #include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "acl/describe.h"
 #include "acl/scheme.h"
+#include "api/list_token.h"
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "model/contender.h"
@@ -56,10 +59,20 @@ void WriteSession(const model::InspectedSessions::Session& in, v1::SessionDetail
   out->set_ephemerals_count(in.ephemerals_count);
 }
 
-void WriteSessions(const model::Reply& reply, v1::ListSessionsResponse* out) {
+constexpr std::string_view kSessionDetailsList = "sessions with their clients";
+
+model::Error WriteSessions(const model::Reply& reply, const std::optional<PlaceInList>& place,
+                           v1::ListSessionsResponse* out) {
   const auto& result = ResultOf<model::InspectedSessions>(reply);
+  PANDO_RETURN_IF_INVALID(CheckRestOfList(kSessionDetailsList, place, result.digests.with_page));
   for (const auto& session : result.sessions) WriteSession(session, out->add_sessions());
   out->set_has_more(result.has_more);
+  if (!result.has_more) return {};
+  out->set_next_page_token(
+      ListToken(kSessionDetailsList, {.revision = place ? place->revision : reply.revision.value(),
+                                      .after = result.sessions.back().session.value(),
+                                      .rest = result.digests.after_page}));
+  return {};
 }
 
 void WriteOneSession(const model::Reply& reply, v1::GetSessionResponse* out) {
@@ -86,10 +99,20 @@ void WriteWatch(const model::InspectedWatches::Watch& in, v1::WatchDetails* out)
 model::Error ListSessionDetails(UnaryCall* call, const v1::ListSessionsRequest& in,
                                 v1::ListSessionsResponse* out) {
   if (in.page_size() < 0) return InvalidArgument("page_size is negative");
-  const model::InspectSessions page{.after = SessionIdOf(in.after_session_id()),
-                                    .page_size = static_cast<uint32_t>(in.page_size())};
-  return call->Forward(call->QueryOf(page),
-                       [out](const model::Reply& reply) { WriteSessions(reply, out); });
+  std::optional<PlaceInList> place;
+  PANDO_RETURN_IF_INVALID(ParseListToken(kSessionDetailsList, in.page_token(), &place));
+  const model::InspectSessions page{
+      .after = place ? model::SessionId(place->after) : SessionIdOf(in.after_session_id()),
+      .page_size = static_cast<uint32_t>(in.page_size()),
+      .opened_by = model::Revision(place ? place->revision : 0)};
+  io::Request request = call->QueryOf(page);
+  request.min_revision = std::max(request.min_revision, page.opened_by);
+  return call->Ask(std::move(request), [=](io::Completion& done) -> model::Error {
+    PANDO_RETURN_IF_INVALID(done.reply.error);
+    PANDO_RETURN_IF_INVALID(WriteSessions(done.reply, place, out));
+    call->Respond(done.reply.revision);
+    return {};
+  });
 }
 
 model::Error GetSession(UnaryCall* call, const v1::GetSessionRequest& in,

@@ -1,8 +1,12 @@
+#include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "api/list_token.h"
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "model/limits.h"
@@ -130,12 +134,27 @@ model::Error ListNamespaces(UnaryCall* call, const v1::ListNamespacesRequest& in
       .top = in.path(),
       .after = in.after(),
       .by_administrator = options.access.IsAdministrator(call->caller().identities)};
-  const auto write = [shared = options.namespaces, out](const model::Reply& reply) {
-    const auto& result = ResultOf<model::NamespacesResult>(reply);
+  static constexpr std::string_view kList = "namespaces";
+  std::optional<PlaceInList> place;
+  PANDO_RETURN_IF_INVALID(ParseListToken(kList, in.page_token(), &place));
+  if (place && in.after().empty()) return InvalidArgument("page_token is given without after");
+  io::Request request = call->QueryOf(std::move(list));
+  if (place)
+    request.min_revision = std::max(request.min_revision, model::Revision(place->revision));
+  const auto write = [=, shared = options.namespaces](io::Completion& done) -> model::Error {
+    PANDO_RETURN_IF_INVALID(done.reply.error);
+    const auto& result = ResultOf<model::NamespacesResult>(done.reply);
+    PANDO_RETURN_IF_INVALID(CheckRestOfList(kList, place, result.digests.with_page));
     for (const auto& row : result.namespaces) WriteNamespace(row, shared, out->add_namespaces());
     out->set_has_more(result.has_more);
+    if (result.has_more) {
+      out->set_next_page_token(ListToken(
+          kList, {.revision = done.reply.revision.value(), .rest = result.digests.after_page}));
+    }
+    call->Respond(done.reply.revision);
+    return {};
   };
-  return call->Forward(call->QueryOf(std::move(list)), write);
+  return call->Ask(std::move(request), write);
 }
 
 // The answer does not depend on the state, so a server that is cut off may give it too.

@@ -11,13 +11,13 @@
 #include "acl/digest.h"
 #include "api/identity.h"
 #include "api/keep_alive.h"
+#include "api/list_token.h"
 #include "api/service.h"
 #include "api/to_proto.h"
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/utf8.h"
 #include "base/wire.h"
-#include "codec/page_token.h"
 #include "model/limits.h"
 #include "pando/v1/session.pb.h"
 
@@ -26,30 +26,9 @@ namespace {
 
 constexpr int64_t kTimeoutMsDefault = 10'000;
 
-// Identifies the list of sessions in page tokens. No result of codec::ListOf is equal to it.
-constexpr std::string_view kSessionsList = "sessions of one revision";
+constexpr std::string_view kSessionsList = "sessions";
 // So many rows fit a response of 4 MiB.
 constexpr size_t kSessionsPageMax = 50'000;
-
-// Where a list of sessions continues. A session that is opened after the first page is left out,
-// and `rest` shows whether one that was still to be listed has ended.
-struct PlaceInSessions {
-  uint64_t revision = 0;  // of the first page
-  uint64_t after = 0;     // the id of the last session listed
-  uint64_t rest = 0;      // the DigestOf the sessions that follow
-};
-
-model::Error ParsePage(const v1::SessionServiceListRequest& in,
-                       std::optional<PlaceInSessions>* out) {
-  if (in.page_size() < 0) return InvalidArgument("page_size is negative");
-  if (in.page_token().empty()) return {};
-  std::string place;
-  const bool parsed = codec::ParsePageToken(in.page_token(), kSessionsList, &place);
-  base::Reader reader(place);
-  *out = PlaceInSessions{reader.Fixed64(), reader.Fixed64(), reader.Fixed64()};
-  if (parsed && reader.done()) return {};
-  return InvalidArgument("page_token is not from a list of sessions");
-}
 
 uint64_t DigestOf(std::span<const model::SessionsResult::Session> sessions) {
   std::string ids;
@@ -58,7 +37,8 @@ uint64_t DigestOf(std::span<const model::SessionsResult::Session> sessions) {
   return base::Hash64(ids);
 }
 
-model::Error WritePage(model::Reply reply, const std::optional<PlaceInSessions>& place,
+// A session that was opened after the first page is left out.
+model::Error WritePage(model::Reply reply, const std::optional<PlaceInList>& place,
                        size_t page_size, v1::SessionServiceListResponse* out) {
   std::vector<model::SessionsResult::Session>& left =
       std::get<model::SessionsResult>(reply.result).sessions;
@@ -68,12 +48,7 @@ model::Error WritePage(model::Reply reply, const std::optional<PlaceInSessions>&
       const uint64_t id = one.session.value();
       return id <= place->after || (id > place->revision && id <= reply.revision.value());
     });
-    if (DigestOf(left) != place->rest) {
-      return {.reason = model::Reason::kCompacted,
-              .detail =
-                  "a session has ended since the list began: list them again from the first "
-                  "page"};
-    }
+    PANDO_RETURN_IF_INVALID(CheckRestOfList(kSessionsList, place, DigestOf(left)));
   }
   const std::span page = std::span(left).first(std::min(page_size, left.size()));
   for (const model::SessionsResult::Session& session : page) {
@@ -85,12 +60,10 @@ model::Error WritePage(model::Reply reply, const std::optional<PlaceInSessions>&
     row->set_attach_revision(static_cast<int64_t>(session.attachment.value()));
   }
   if (page.size() == left.size()) return {};
-  std::string next;
-  base::Writer writer(&next);
-  writer.Fixed64(place ? place->revision : reply.revision.value());
-  writer.Fixed64(page.back().session.value());
-  writer.Fixed64(DigestOf(std::span(left).subspan(page.size())));
-  out->set_next_page_token(codec::PageToken(kSessionsList, next));
+  out->set_next_page_token(
+      ListToken(kSessionsList, {.revision = place ? place->revision : reply.revision.value(),
+                                .after = page.back().session.value(),
+                                .rest = DigestOf(std::span(left).subspan(page.size()))}));
   return {};
 }
 
@@ -126,8 +99,9 @@ model::Error CloseSession(UnaryCall* call, const v1::CloseRequest&, v1::CloseRes
 
 model::Error ListSessionPage(UnaryCall* call, const v1::SessionServiceListRequest& in,
                              v1::SessionServiceListResponse* out) {
-  std::optional<PlaceInSessions> place;
-  PANDO_RETURN_IF_INVALID(ParsePage(in, &place));
+  std::optional<PlaceInList> place;
+  if (in.page_size() < 0) return InvalidArgument("page_size is negative");
+  PANDO_RETURN_IF_INVALID(ParseListToken(kSessionsList, in.page_token(), &place));
   const size_t page_size = in.page_size() == 0
                                ? kSessionsPageMax
                                : std::min(static_cast<size_t>(in.page_size()), kSessionsPageMax);
