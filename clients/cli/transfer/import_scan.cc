@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "absl/strings/str_cat.h"
+#include "absl/time/time.h"
 #include "base/status.h"
 #include "cli/files/files.h"
 #include "cli/output/output.h"
@@ -62,6 +63,13 @@ std::optional<fs::path> PresentVersionOfVolume(const fs::path& folder) {
   return folder / name;
 }
 
+// During an update, a volume also has the link ..data_tmp and the folder of another version.
+bool IsKubernetesOwnName(const std::string& name) {
+  absl::Time time;
+  return name == kVolumeLink || name == "..data_tmp" ||
+         absl::ParseTime("..%Y_%m_%d_%H_%M_%E*S", name, &time, nullptr);
+}
+
 // REQUIRES: `folder` is in `entries`. The recursion is limited by the maximum depth of paths.
 void ScanBelow(const ImportEntry& folder, std::vector<ImportEntry>* entries,
                SkippedPaths* skipped) {
@@ -73,8 +81,7 @@ void ScanBelow(const ImportEntry& folder, std::vector<ImportEntry>* entries,
   std::sort(names.begin(), names.end());
   const std::optional<fs::path> version = PresentVersionOfVolume(folder.file);
   for (const std::string& name : names) {
-    // Kubernetes allows no key that begins with two dots.
-    if (version && name.starts_with("..")) continue;
+    if (version && (name == version->filename() || IsKubernetesOwnName(name))) continue;
     ImportEntry entry{folder.file + "/" + name, Join(folder.relative, name),
                       model::JoinPath(folder.node, name), false};
     std::error_code ignored;  // ObjectionTo reports errors

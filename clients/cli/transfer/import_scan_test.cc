@@ -96,6 +96,18 @@ TEST_F(ImportScan, ReadsAMountedConfigMapAsProgramsSeeIt) {
   EXPECT_THAT(Skipped(), ElementsAre("map/other: a symlink"));
 }
 
+TEST_F(ImportScan, LeavesOutOnlyWhatKubernetesKeepsInAConfigMap) {
+  for (const std::string name :
+       {"..2026_01_31_09_30_00.123", "..2026_02_01_10_00_00.4567890123", "..x"}) {
+    Folder("map/" + name);
+    File("map/" + name + "/key");
+  }
+  fs::create_directory_symlink("..2026_01_31_09_30_00.123", folder_ / "map/..data");
+  fs::create_directory_symlink("..2026_02_01_10_00_00.4567890123", folder_ / "map/..data_tmp");
+  EXPECT_THAT(Scan("/n"), ElementsAre("/n /", "/n/map /", "/n/map/..x /", "/n/map/..x/key"));
+  EXPECT_THAT(Skipped(), ElementsAre());
+}
+
 TEST_F(ImportScan, ALinkNamedLikeThatOfAConfigMapDoesNotLeadOutOfTheFolder) {
   Folder("map");
   File("key");
