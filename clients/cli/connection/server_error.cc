@@ -174,6 +174,9 @@ std::string DescribeOperationError(ServerError error) {
 
 absl::Status FinalStatus(const ServerError& error, bool is_write) {
   const std::string words = Describe(error);
+  // No server has seen the call, as when a proxy has no route for it.
+  if (error.reason.empty() && error.code == grpc::StatusCode::UNIMPLEMENTED)
+    return absl::UnavailableError(words);
   switch (Classify(error)) {
     case ErrorClass::kRefused:
     case ErrorClass::kElsewhere:

@@ -70,6 +70,15 @@ class BehindProxy(harness.TestCase):
                                           "--endpoints", self.dead_end().endpoint)
         self.assertEqual(done.returncode, UNREACHABLE)
 
+    def test_one_method_without_a_route_counts_as_no_server(self) -> None:
+        # The first attempt fails at this proxy, and the second at the one behind it.
+        proxy = HaProxyWithDetours(self.folder, self.failing_once(DeadEnd.NOT_FOUND, "Get"), ["Get"],
+                                   self.dead_end().endpoint)
+        self.addCleanup(proxy.close)
+        done = self.pandod.pando("--endpoints", proxy.endpoint, "get", "/app", check=False)
+        self.assertIn("may lack a route", done.stderr)
+        self.assertEqual(done.returncode, UNREACHABLE)
+
     def test_single_calls_that_find_no_route_are_repeated(self) -> None:
         endpoint = self.failing_once(DeadEnd.NOT_FOUND, "WhoAmI", "Watch", "Observe", "Lock")
         for words, prints in ((["watch", "/app", "--from", "1"], "/app"),
