@@ -136,13 +136,11 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   PANDO_RETURN_IF_ERROR(base::Annotate(FetchCaller(&target).status(), "TARGET"));
 
   subtree::SortedTree tree;
-  {
-    Connection source(arguments.other.OptionsFor(globals, *from));
-    subtree::ReadOptions read = SourceReadOptions(arguments.copy);
-    if (!arguments.recursive) read.depth_max = 1;
-    PANDO_RETURN_IF_ERROR(base::Annotate(
-        subtree::ReadTreeAt(&source, from->path, arguments.moment, read, &tree), "SOURCE"));
-  }
+  subtree::ReadOptions read = SourceReadOptions(arguments.copy);
+  if (!arguments.recursive) read.depth_max = 1;
+  Connection source(arguments.other.OptionsFor(globals, *from));
+  PANDO_RETURN_IF_ERROR(base::Annotate(
+      subtree::ReadTreeAt(&source, from->path, arguments.moment, read, &tree), "SOURCE"));
   if (!arguments.recursive && tree.nodes.size() > 1) {
     return absl::FailedPreconditionError("SOURCE: " + from->path +
                                          " has children; `pando cp -r` copies them, too");
@@ -150,10 +148,8 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   if (!arguments.moment.backup.empty()) PANDO_RETURN_IF_ERROR(AddPresentNamespaces(&target, &tree));
   CopyPlan plan;
   PANDO_RETURN_IF_ERROR(PlanCopy(&target, std::move(tree), *top, arguments.copy, &plan));
-  if (!arguments.moment.is_present() && !arguments.copy.no_acls) {
-    plan.warnings.emplace_back(
-        "the copy has the ACLs of that time, which may allow more than the present ones");
-  }
+  if (!arguments.moment.is_present() && !arguments.copy.no_acls)
+    PANDO_RETURN_IF_ERROR(base::Annotate(JudgePastAcls(&source, read.depth_max, &plan), "SOURCE"));
   Globals of_target = globals;
   if (!to->endpoints.empty()) of_target.typed = {OptionsToReach(target.options())};
   PANDO_RETURN_IF_ERROR(ShowOrApply(of_target, &target, &plan));

@@ -46,7 +46,7 @@ void AddSet(CommandLine* line) {
   options->data.AddTo(line, command, "New data; - reads the standard input");
   command->add_flag("--null", options->null, "Set null data, which is different from empty data");
   CLI::Option* create = command->add_flag("--create", options->create,
-                                          "Create a missing node, with the ACL world:anyone:cdrwa");
+                                          "Create a missing node, which inherits its ACL");
   CLI::Option* parents =
       command->add_flag("-p,--parents", options->parents,
                         "Like --create, and create missing parents, with null data");

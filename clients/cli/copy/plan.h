@@ -47,7 +47,7 @@ struct CopyOptions {
   CopyScope scope = CopyScope::kMerge;
   std::set<Risk> accepted = {};
   subtree::OnLoss on_loss = subtree::OnLoss::kRefuse;
-  bool no_acls = false;     // new nodes are open, and existing ones keep their ACLs
+  bool no_acls = false;     // New nodes inherit their ACLs, and existing ones keep theirs.
   bool keeps_acls = false;  // Existing nodes keep their ACLs, and new ones get the source's.
   bool preserve = false;    // copies versions and times
   bool only_top = false;    // leaves all descendants alone

@@ -71,8 +71,21 @@ class CopiesOfNamespaces(SubtreeCase):
         for moment in (("--backup", file), ("--revision", revision)):
             copy = self.copy + moment[0]
             self.fails(REFUSED, WOULD_OPEN, "cp", "-r", late, copy, *moment, *ANN)
-            self.fails(0, "ACLs of that time", "cp", "-r", late, copy, *moment, *ROOT)
+            self.out("cp", "-r", late, copy, *moment, *ROOT)
             self.assert_closed(copy)
+
+    def test_a_copy_of_the_past_does_not_open_what_was_closed_since(self):
+        source, file = f"{self.top}/closed-later", self.folder / "backup"
+        self.out("create", "-p", f"{source}/key", "secret")
+        revision = self.revision()
+        self.out("snapshot", "save", file, *ROOT)
+        self.out("acl", "set", f"{source}/key", "auth::cdrwa", *ANN)
+        for moment in (("--backup", file), ("--revision", revision)):
+            copy = self.copy + moment[0]
+            self.fails(REFUSED, "closed since", "cp", "-r", source, copy, *moment, *ANN)
+            self.fails(REFUSED, "NO_NODE", "get", f"{copy}/key")
+            self.out("cp", "-r", source, copy, *moment, "--force", *ANN)
+            self.assertEqual(self.out("get", f"{copy}/key").strip(), "secret")
 
     def test_export_keeps_protected_nodes_from_other_users(self):
         for name in ("open", "closed"):
