@@ -21,12 +21,17 @@ struct AccessPolicy {
   // Returns true if the limits on connections and sessions do not apply to the client. That holds
   // for an administrator, unless everyone is one.
   bool IsExempt(const Identities& identities) const;
+  // Returns true if `identity` is that of a certificate which matches `super_subject`.
+  bool IsSuperCertificate(const model::Identity& identity) const;
   bool Requires(std::string_view scheme) const;
   // Returns true if no scheme is required, or if one of the identities has a required scheme.
   bool HasRequiredScheme(const Identities& identities) const;
 
   // The superuser's digest has the form "user:hash". It is empty if there is no superuser.
   std::string super_digest = {};
+  // A client whose certificate has this subject is the superuser too. It may have one *, which
+  // stands for a name of letters, digits, '.', '-' and '_'.
+  std::string super_subject = {};
   acl::DigestAlgorithm digest_algorithm = acl::DigestAlgorithm::kSha1;
   // The identities that have the permission ADMIN in this list are administrators.
   model::Acl administrators = {};

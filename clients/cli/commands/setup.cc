@@ -1,5 +1,5 @@
-// init, install, add-server, add-app, renew, rotate-ca and withdraw: set up an ensemble for
-// production, and keep its credentials.
+// init, install, add-server, add-app, add-admin, renew, rotate-ca and withdraw: set up an ensemble
+// for production, and keep its credentials.
 #include <cstdio>
 #include <functional>
 #include <string>
@@ -12,6 +12,7 @@
 #include "cli/commands/command.h"
 #include "cli/commands/confirmation.h"
 #include "cli/output/path_text.h"
+#include "cli/setup/administrators.h"
 #include "cli/setup/adoption.h"
 #include "cli/setup/applications.h"
 #include "cli/setup/founding.h"
@@ -87,6 +88,12 @@ absl::Status RunAddApp(const Globals& globals, const FolderArguments& arguments)
                    [&](Site* site) { return AddApplication(site, options, ConsentOf(arguments)); });
 }
 
+absl::Status RunAddAdmin(const Globals& globals, const FolderArguments& arguments) {
+  PANDO_RETURN_IF_ERROR(CheckAdministratorName(arguments.name));
+  return RunAtSite(globals, arguments, WithoutServers::kNever,
+                   [&](Site* site) { return AddAdministrator(site, arguments.name); });
+}
+
 absl::Status RunRenew(const Globals& globals, const FolderArguments& arguments) {
   return RunAtSite(globals, arguments, WithoutServers::kAlsoIfBroken, RenewCertificates);
 }
@@ -100,8 +107,7 @@ absl::Status RunRotateCa(const Globals& globals, const FolderArguments& argument
 
 absl::Status RunWithdraw(const Globals& globals, const FolderArguments& arguments) {
   return RunAtSite(globals, arguments, WithoutServers::kNever, [&](Site* site) {
-    const std::string application(absl::StripPrefix(arguments.name, "apps/"));
-    return arguments.retires ? RetireApplication(site, application, ConsentOf(arguments))
+    return arguments.retires ? RetireByName(site, arguments.name, ConsentOf(arguments))
                              : WithdrawByName(site, arguments.name);
   });
 }
@@ -285,6 +291,11 @@ void AddSetup(CommandLine* line) {
       line, "add-server", "Write the folder of one more host of `pando init`", setup::RunAddServer);
   server.command->add_option("HOST", server.arguments->name, "Its name or address")->required();
   setup::AddAddApp(line);
+  const auto admin = setup::AddFolderCommand(
+      line, "add-admin", "Give a person an administrator's profile of their own",
+      setup::RunAddAdmin);
+  admin.command->add_option("NAME", admin.arguments->name, "The name that the history will show")
+      ->required();
   setup::AddFolderCommand(line, "renew", "Renew all certificates in the folder of `pando init`",
                           setup::RunRenew);
   const auto rotate = setup::AddFolderCommand(
@@ -300,11 +311,13 @@ void AddSetup(CommandLine* line) {
       setup::RunWithdraw);
   withdraw.command
       ->add_option("NAME", withdraw.arguments->name,
-                   "An application, admin or monitoring, which gets a new profile; or a removed "
+                   "An application, an administrator, admin or monitoring, which gets a new "
+                   "profile; or a removed "
                    "host, also as server-ID")
       ->required();
-  withdraw.command->add_flag("--retire", withdraw.arguments->retires,
-                             "Give the application no new profile, and forget it for good");
+  withdraw.command->add_flag(
+      "--retire", withdraw.arguments->retires,
+      "Give the application or the administrator no new profile, and forget the name for good");
   setup::AddYes(withdraw);
 }
 

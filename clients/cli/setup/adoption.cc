@@ -285,6 +285,18 @@ void PutChanges(EnsembleFolder* folder, int64_t id, const Settings& changes) {
   folder->Put(In(host.Folder(), kChangesFile), WithSettings(head, changes));
 }
 
+absl::Status AddChanges(EnsembleFolder* folder, int64_t id, Settings changes) {
+  const Host& host = folder->hosts.at(id);
+  const absl::StatusOr<std::string> earlier =
+      ReadOptionalText(In(In(folder->dir, host.Folder()), kChangesFile));
+  if (!earlier.ok()) return earlier.status();
+  for (const auto& [name, value] : ParseSettings(*earlier)) {
+    if (FindSetting(host.config, name) == value) changes.emplace(name, value);
+  }
+  PutChanges(folder, id, changes);
+  return IssueHost(folder, id);
+}
+
 bool PutSecuringChanges(Site* site, Securing stage) {
   EnsembleFolder& folder = site->folder;
   bool has_changes = false;

@@ -22,7 +22,10 @@ absl::Status KeepNamesOfServers(Site* site);
 
 // Puts the settings that `pando install` gives the server `id`, with a restart.
 void PutChanges(EnsembleFolder* folder, int64_t id, const Settings& changes);
-// The same for all members, with what they lack of `stage`. Returns false if none lacks anything.
+// The same, but keeps the earlier changes, which the host may not have yet, and issues its folder.
+absl::Status AddChanges(EnsembleFolder* folder, int64_t id, Settings changes);
+// Puts the changes for all members, with what they lack of `stage`. Returns false if none lacks
+// anything.
 bool PutSecuringChanges(Site* site, Securing stage);
 
 }  // namespace pando::cli::setup

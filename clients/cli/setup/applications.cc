@@ -87,7 +87,7 @@ void ForgetRemovedPaths(const RunningEnsemble& running, const std::vector<std::s
 // Refuses a command that would take the root or a path from an application that exists.
 absl::Status CheckKeepsWhatItHas(const EnsembleFolder& folder, const ApplicationOptions& options) {
   const std::string& name = options.name;
-  if (folder.IsRetired(name)) {
+  if (folder.IsRetired(CommonNameOfApp(name))) {
     return absl::FailedPreconditionError(absl::StrCat(
         name, " is retired for good: choose another name, and give it the nodes with --path"));
   }
@@ -141,8 +141,7 @@ absl::StatusOr<std::string> OpenPlaintextPort(EnsembleFolder* folder) {
   for (const auto& [id, host] : folder->hosts) {
     std::string own = ListenSetting(ParseSettings(host.config), "zookeeper");
     if (own.empty()) own = ListenAddress(host.name, absl::StrCat(":", port + kPlaintextPortOffset));
-    PutChanges(folder, id, {{"listen-zookeeper", own}});
-    PANDO_RETURN_IF_ERROR(IssueHost(folder, id));
+    PANDO_RETURN_IF_ERROR(AddChanges(folder, id, {{"listen-zookeeper", own}}));
   }
   return "The servers restart one at a time to open that port. " +
          DeliveryOf(*folder).how_to_install;

@@ -26,7 +26,9 @@ Delivery DeliveryToHosts(const EnsembleFolder& folder) {
       .application_folder = std::filesystem::absolute(In(folder.dir, "apps"), ignored),
       .how_to_install =
           "Copy each folder to its host, and run `pando install FOLDER` there as root:\n",
-      .how_to_hand_out = "Give the applications and the monitoring their new profiles.\n",
+      .how_to_hand_out =
+          "Give the applications, the monitoring and any further administrators their new "
+          "profiles.\n",
       .if_server_is_behind = "install its folder there, or remove it with `pando member rm`",
       .if_folder_is_behind =
           "use the folder in which `pando rotate-ca` has last run; if that is lost, move this one "

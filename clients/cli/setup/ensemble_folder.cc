@@ -99,6 +99,17 @@ absl::Status ReadApplicationFiles(EnsembleFolder* folder) {
   return absl::OkStatus();
 }
 
+absl::Status ReadAdministratorFiles(EnsembleFolder* folder) {
+  const absl::StatusOr<std::vector<std::string>> files = ListNames(In(folder->dir, "admins"));
+  if (!files.ok()) return files.status();
+  for (const std::string& file : *files) {
+    const std::string name = std::filesystem::path(file).stem();
+    if (file.ends_with(".profile") && CheckAdministratorName(name).ok())
+      folder->record.administrators.insert(name);
+  }
+  return absl::OkStatus();
+}
+
 absl::Status ApplyFileChange(const std::string& dir, const FileChange& change) {
   const std::string path = In(dir, change.name);
   if (!change.text) {
@@ -148,6 +159,7 @@ absl::StatusOr<EnsembleFolder> EnsembleFolder::Open(const std::string& dir) {
   PANDO_RETURN_IF_ERROR(ReadTrustFiles(&folder));
   PANDO_RETURN_IF_ERROR(ReadHostFolders(&folder));
   PANDO_RETURN_IF_ERROR(ReadApplicationFiles(&folder));
+  PANDO_RETURN_IF_ERROR(ReadAdministratorFiles(&folder));
   PANDO_RETURN_IF_ERROR(ReadInto(In(dir, kRcloneConfigFile), &folder.rclone_config));
   // Only the Secrets have this file.
   PANDO_RETURN_IF_ERROR(ReadInto(In(dir, "super-digest"), &folder.settings["super-digest"]));
@@ -193,9 +205,14 @@ void EnsembleFolder::CompleteWithdrawals() {
 
 void EnsembleFolder::ForgetRetired() {
   std::erase_if(record.applications, [&](const auto& entry) {
-    if (!IsRetired(entry.first)) return false;
+    if (!IsRetired(CommonNameOfApp(entry.first))) return false;
     for (const char* kind : {".password", ".p12", ".properties", ".profile"})
       Remove(absl::StrCat("apps/", entry.first, kind));
+    return true;
+  });
+  std::erase_if(record.administrators, [&](const std::string& name) {
+    if (!IsRetired(CommonNameOfAdmin(name))) return false;
+    Remove(ProfileOfAdmin(name));
     return true;
   });
 }

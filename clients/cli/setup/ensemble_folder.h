@@ -12,6 +12,7 @@
 //
 //   monitoring.profile   a certificate with only everyone's rights, for the HTTP port
 //   apps/NAME.*          the files of each application
+//   admins/NAME.profile  the profile of each further administrator
 //   hosts/HOST/          the rest of each host folder
 //   withdrawn            the withdrawals, of which each server gets a copy beside its CAs
 //
@@ -45,6 +46,8 @@ inline constexpr char kWithdrawnFile[] = "withdrawn";
 inline constexpr char kSecretsFile[] = "secrets.yaml";
 inline constexpr char kValuesFile[] = "values.yaml";
 
+inline std::string ProfileOfAdmin(const std::string& name) { return "admins/" + name + ".profile"; }
+
 struct Host {
   std::string name;
   std::string config;  // the text of the pandod.conf with which an empty machine takes its place
@@ -69,12 +72,12 @@ struct EnsembleFolder {
   void PutWithdrawals(const model::Withdrawals& more);
   // Withdraws the CAs that a rotation has dropped, and gives each host a copy of all withdrawals.
   void CompleteWithdrawals();
-  // An application is retired if even its future certificates are withdrawn. So neither a restore
-  // nor an old copy of the folder brings it back.
-  bool IsRetired(const std::string& name) const {
-    return WithdrawnUntil(withdrawn, layout.Subject(CommonNameOfApp(name))) == INT64_MAX;
+  // The holder of a common name is retired if even its future certificates are withdrawn. So
+  // neither a restore nor an old copy of the folder brings it back.
+  bool IsRetired(const std::string& common_name) const {
+    return WithdrawnUntil(withdrawn, layout.Subject(common_name)) == INT64_MAX;
   }
-  // Removes the retired applications from the record, and deletes their files.
+  // Removes the retired applications and administrators from the record, and deletes their files.
   void ForgetRetired();
   // Writes `changes`, in their order.
   absl::Status Save() const;

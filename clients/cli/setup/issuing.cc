@@ -111,6 +111,13 @@ void IssueProfile(EnsembleFolder* folder, const std::string& name) {
                                              pem + folder->trust.ForClients()));
 }
 
+void IssueAdministrator(EnsembleFolder* folder, const std::string& name) {
+  const std::string pem =
+      SignUnwithdrawn(*folder, &folder->trust.Signer(), CommonNameOfAdmin(name));
+  folder->Put(ProfileOfAdmin(name), ProfileText(DeliveryOf(*folder).admin_endpoints, {},
+                                                pem + folder->trust.ForClients()));
+}
+
 absl::Status IssueApplication(EnsembleFolder* folder, const std::string& name) {
   const std::string pem = SignUnwithdrawn(*folder, &folder->trust.Signer(), CommonNameOfApp(name)) +
                           folder->trust.ForClients();
@@ -130,6 +137,7 @@ absl::Status IssueApplication(EnsembleFolder* folder, const std::string& name) {
 
 absl::Status IssueClients(EnsembleFolder* folder) {
   for (const std::string& name : DeliveryOf(*folder).profiles) IssueProfile(folder, name);
+  for (const std::string& name : folder->record.administrators) IssueAdministrator(folder, name);
   for (const auto& [name, application] : folder->record.applications) {
     PANDO_RETURN_IF_ERROR(IssueApplication(folder, name));
   }

@@ -26,6 +26,7 @@ std::string SignUnwithdrawn(const EnsembleFolder& folder, Issuer* issuer, const 
 absl::Status IssueHost(EnsembleFolder* folder, int64_t id);
 // `name` is "admin" or "monitoring".
 void IssueProfile(EnsembleFolder* folder, const std::string& name);
+void IssueAdministrator(EnsembleFolder* folder, const std::string& name);
 absl::Status IssueApplication(EnsembleFolder* folder, const std::string& name);
 absl::Status IssueClients(EnsembleFolder* folder);
 absl::Status IssueAll(EnsembleFolder* folder);

@@ -25,6 +25,8 @@ std::pair<std::string, std::string> SecretOfFile(const EnsembleFolder& folder,
             absl::StrCat(layout.release, file.extension() == ".password" ? "-password-" : "-app-",
                          name)};
   }
+  if (file.parent_path() == "admins")
+    return {layout.kubernetes_namespace, layout.release + "-admin-" + file.stem().string()};
   const char* const part = file.parent_path() == "tls" ? "tls"
                            : file == kAdminProfileFile ? "admin"
                            : file == kWithdrawnFile    ? "withdrawn"

@@ -33,6 +33,8 @@ struct Layout {
   std::string Subject(const std::string& name) const {
     return "CN=" + name + ",O=" + Organization();
   }
+  // This is the value of --super-subject, which matches the profiles of `pando add-admin`.
+  std::string SubjectOfAdministrators() const { return Subject("admin-*"); }
   // Only the servers' certificates have a name in this domain, which --peer-names admits. With a
   // list of hosts instead, each new server would need a restart of all others.
   std::string PeerDomain() const { return cluster_id + ".pando.internal"; }

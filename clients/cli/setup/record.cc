@@ -9,13 +9,22 @@
 namespace pando::cli::setup {
 namespace {
 
-constexpr int kRecordVersion = 1;
-// A common name has at most 64 bytes, and that of an application has a prefix.
-constexpr size_t kAppNameBytesMax = 60;
+// Release 0.6.0 reads only version 1, so version 2 is written only if it is needed.
+constexpr int kAdministratorsVersion = 2;
+constexpr size_t kCommonNameBytesMax = 64;
+
+// `prefix` is what a common name has before `name`.
+absl::Status CheckHolderName(const std::string& name, const std::string& prefix) {
+  const size_t bytes_max = kCommonNameBytesMax - prefix.size();
+  if (!name.empty() && name.size() <= bytes_max && name.front() != '.' && HasOnly(name, ".-_"))
+    return absl::OkStatus();
+  return absl::InvalidArgumentError(absl::StrCat(base::Quoted(name), " is not a name of at most ",
+                                                 bytes_max, " letters, digits, '.', '-' and '_'"));
+}
 
 // Throws if `json` has another form.
 absl::StatusOr<Record> RecordOfJson(const Json& json, const std::string& cluster_id) {
-  if (json.at("version") != kRecordVersion) {
+  if (json.at("version") != 1 && json.at("version") != kAdministratorsVersion) {
     return absl::FailedPreconditionError(absl::StrCat(kRecordPath, " needs a newer `pando`"));
   }
   Record record;
@@ -28,21 +37,25 @@ absl::StatusOr<Record> RecordOfJson(const Json& json, const std::string& cluster
     one.at("digest").get_to(application.digest);
     one.at("secret_namespace").get_to(application.secret_namespace);
   }
-  if (NameOneEnsemble(json.at("cluster_id").get<std::string>(), cluster_id))
+  if (json.at("version") != 1) json.at("administrators").get_to(record.administrators);
+  for (const std::string& name : record.administrators)
+    PANDO_RETURN_IF_ERROR(base::Annotate(CheckAdministratorName(name), kRecordPath));
+  if (NameOneEnsemble(json.at("cluster_id").get<std::string>(), cluster_id)) {
     json.at("hosts").get_to(record.hosts);
+  } else {
+    record.administrators.clear();
+  }
   return record;
 }
 
 }  // namespace
 
 absl::Status CheckApplicationName(const std::string& name) {
-  if (!name.empty() && name.size() <= kAppNameBytesMax && name.front() != '.' &&
-      HasOnly(name, ".-_")) {
-    return absl::OkStatus();
-  }
-  return absl::InvalidArgumentError(absl::StrCat(base::Quoted(name), " is not a name of at most ",
-                                                 kAppNameBytesMax,
-                                                 " letters, digits, '.', '-' and '_'"));
+  return CheckHolderName(name, CommonNameOfApp(""));
+}
+
+absl::Status CheckAdministratorName(const std::string& name) {
+  return CheckHolderName(name, CommonNameOfAdmin(""));
 }
 
 std::string RecordText(const Record& record, const std::string& cluster_id) {
@@ -54,10 +67,12 @@ std::string RecordText(const Record& record, const std::string& cluster_id) {
                             {"digest", application.digest},
                             {"secret_namespace", application.secret_namespace}});
   }
-  return Line({{"version", kRecordVersion},
+  Json json = {{"version", record.administrators.empty() ? 1 : kAdministratorsVersion},
                {"cluster_id", cluster_id},
                {"hosts", record.hosts},
-               {"applications", applications}});
+               {"applications", applications}};
+  if (!record.administrators.empty()) json["administrators"] = record.administrators;
+  return Line(json);
 }
 
 absl::StatusOr<Record> ParseRecord(const std::string& text, const std::string& cluster_id) {

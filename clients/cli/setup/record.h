@@ -24,12 +24,15 @@ struct Application {
 struct Record {
   std::map<int64_t, std::string> hosts;  // by id; also the removed ones, and those yet to join
   std::map<std::string, Application> applications;
+  std::set<std::string> administrators;  // These are the names from `pando add-admin`.
 };
 
 // INVALID_ARGUMENT: `name` cannot be part of a subject and of a file's name.
 absl::Status CheckApplicationName(const std::string& name);
+absl::Status CheckAdministratorName(const std::string& name);
 // The prefix keeps an application from getting the subject of a server or of the monitoring.
 inline std::string CommonNameOfApp(const std::string& name) { return "app-" + name; }
+inline std::string CommonNameOfAdmin(const std::string& name) { return "admin-" + name; }
 inline std::string CommonNameOfServer(int64_t id) { return "server-" + std::to_string(id); }
 
 std::string RecordText(const Record& record, const std::string& cluster_id);

@@ -57,6 +57,7 @@ Settings FirstSettings(const Layout& layout, int64_t base_port) {
   Settings settings = {{"listen-zookeeper", "none"},
                        {"http-tls-client-ca", In(kInstalledFolder, kCaFile)},
                        {"peer-names", "*." + layout.PeerDomain()},
+                       {"super-subject", layout.SubjectOfAdministrators()},
                        {"audit-log", "-"},
                        {"closed-root", "on"}};
   for (const char* name : {"listen-client", "listen-peer", "listen-http", "listen-zookeeper-tls"}) {

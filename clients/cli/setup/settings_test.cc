@@ -51,9 +51,16 @@ TEST(SetupRecord, Version1IsReadWhole) {
   EXPECT_TRUE(ParseRecord(kRecordOfVersion1, "other").value().hosts.empty());
 }
 
+TEST(SetupRecord, Version2IsReadWhole) {
+  constexpr char kRecord[] =
+      R"({"version":2,"cluster_id":"own","hosts":[],"applications":[],"administrators":["ann"]})";
+  EXPECT_EQ(RecordText(ParseRecord(kRecord, "own").value(), "own"), kRecord);
+  EXPECT_TRUE(ParseRecord(kRecord, "other").value().administrators.empty());
+}
+
 TEST(SetupRecord, DamageIsAnErrorThatNamesTheNode) {
-  for (const char* text :
-       {"", "[]", R"({"version":2})", R"({"version":1,"applications":[{"name":"../a"}]})"}) {
+  for (const char* text : {"", "[]", R"({"version":2})", R"({"version":3})",
+                           R"({"version":1,"applications":[{"name":"../a"}]})"}) {
     EXPECT_NE(ParseRecord(text, "own").status().message().find(kRecordPath), std::string::npos)
         << text;
   }

@@ -264,6 +264,7 @@ absl::Status Site::TakeRunningState() {
   if (running->record_version) record = ParseRecord(running->record_text, running->cluster_id);
   if (!record.ok()) return record.status();
   record->applications.merge(folder.record.applications);
+  record->administrators.merge(folder.record.administrators);
   AddUnrecordedApplications(folder.layout, *running, &*record);
   folder.record = *std::move(record);
   Settings of_servers;

@@ -1,16 +1,19 @@
 #include "cli/setup/withdrawal.h"
 
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "absl/strings/numbers.h"
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
+#include "absl/strings/strip.h"
 #include "acl/scheme.h"
 #include "acl/withdrawal.h"
 #include "base/status.h"
 #include "base/text.h"
 #include "cli/output/output.h"
+#include "cli/setup/administrators.h"
 #include "cli/setup/applications.h"
 #include "cli/setup/issuing.h"
 #include "cli/setup/server_config.h"
@@ -94,6 +97,51 @@ absl::Status WithdrawProfile(Site* site, const std::string& name) {
                                        name == "admin" ? kPasswordNotice : ""));
 }
 
+absl::Status WithdrawAdministrator(Site* site, const std::string& name) {
+  PANDO_RETURN_IF_ERROR(SendWithdrawals(site, {CertificatesSoFar(*site, CommonNameOfAdmin(name))}));
+  IssueAdministrator(&site->folder, name);
+  return FinishWithdrawal(site, absl::StrCat("The earlier profiles of ", name, " are withdrawn.\n",
+                                             WhereProfileIs(site->folder, name)));
+}
+
+// Withdraws all certificates that the person has or could get, and forgets the name.
+absl::Status RetireAdministrator(Site* site, const std::string& name, const Consent& consent) {
+  EnsembleFolder& folder = site->folder;
+  PANDO_RETURN_IF_ERROR(consent(name + " will be shut out, and that name cannot be used again.\n"));
+  PANDO_RETURN_IF_ERROR(SendWithdrawals(
+      site, {{{acl::kX509Scheme, folder.layout.Subject(CommonNameOfAdmin(name))}}}));
+  folder.ForgetRetired();
+  PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
+  return FinishWithdrawal(site, name + " is retired.\n");
+}
+
+// Withdraws all credentials that the application has or could get, and forgets it.
+absl::Status RetireApplication(Site* site, const std::string& name, const Consent& consent) {
+  EnsembleFolder& folder = site->folder;
+  if (folder.record.applications.contains(name)) {
+    PANDO_RETURN_IF_ERROR(
+        consent(name + " will be shut out, and its name cannot be used again.\n"));
+    PANDO_RETURN_IF_ERROR(WithdrawCredentials(
+        site, name, {{acl::kX509Scheme, folder.layout.Subject(CommonNameOfApp(name))}}));
+    folder.ForgetRetired();
+  } else if (!folder.IsRetired(CommonNameOfApp(name))) {
+    return absl::InvalidArgumentError(base::Quoted(name) +
+                                      " is no application or administrator of this ensemble");
+  }
+  PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
+  return FinishWithdrawal(
+      site, name + " is retired. Its nodes stay until `pando namespace rm` deletes them.\n");
+}
+
+// Returns NAME if `word` is admins/NAME. That also names a person whom a restore has made the
+// ensemble forget, but whose profile is still valid.
+std::optional<std::string> AdministratorIn(const std::string& word) {
+  absl::string_view name = word;
+  if (!absl::ConsumePrefix(&name, "admins/") || !CheckAdministratorName(std::string(name)).ok())
+    return std::nullopt;
+  return std::string(name);
+}
+
 // One name may have stood for several servers over the years.
 absl::Status WithdrawHosts(Site* site, const std::string& name, const std::set<int64_t>& ids) {
   EnsembleFolder& folder = site->folder;
@@ -138,6 +186,12 @@ absl::Status WithdrawByName(Site* site, const std::string& name) {
     offer(entry.first, "apps/" + entry.first,
           [site, own = entry.first] { return WithdrawApplication(site, own); });
   }
+  std::set<std::string> people = folder.record.administrators;
+  if (const auto person = AdministratorIn(name);
+      person && !folder.IsRetired(CommonNameOfAdmin(*person)))
+    people.insert(*person);
+  for (const std::string& own : people)
+    offer(own, "admins/" + own, [site, own] { return WithdrawAdministrator(site, own); });
   std::map<std::string, std::set<int64_t>> hosts;
   for (const auto& [id, host] : folder.record.hosts) hosts[host].insert(id);
   int64_t id = 0;
@@ -162,20 +216,19 @@ absl::Status WithdrawByName(Site* site, const std::string& name) {
                     [](std::string* out, const auto& match) { *out += match.first; })));
 }
 
-absl::Status RetireApplication(Site* site, const std::string& name, const Consent& consent) {
-  EnsembleFolder& folder = site->folder;
-  if (folder.record.applications.contains(name)) {
-    PANDO_RETURN_IF_ERROR(
-        consent(name + " will be shut out, and its name cannot be used again.\n"));
-    PANDO_RETURN_IF_ERROR(WithdrawCredentials(
-        site, name, {{acl::kX509Scheme, folder.layout.Subject(CommonNameOfApp(name))}}));
-    folder.ForgetRetired();
-  } else if (!folder.IsRetired(name)) {
-    return absl::InvalidArgumentError(base::Quoted(name) + " is no application of this ensemble");
+absl::Status RetireByName(Site* site, const std::string& name, const Consent& consent) {
+  const EnsembleFolder& folder = site->folder;
+  if (const auto person = AdministratorIn(name)) return RetireAdministrator(site, *person, consent);
+  const bool is_application = folder.record.applications.contains(name);
+  if (folder.record.administrators.contains(name) && is_application) {
+    return absl::InvalidArgumentError(
+        absl::StrCat(base::Quoted(name), " is ambiguous: write admins/", name, " or apps/", name));
   }
-  PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
-  return FinishWithdrawal(
-      site, name + " is retired. Its nodes stay until `pando namespace rm` deletes them.\n");
+  if (folder.record.administrators.contains(name) ||
+      (!is_application && folder.IsRetired(CommonNameOfAdmin(name)))) {
+    return RetireAdministrator(site, name, consent);
+  }
+  return RetireApplication(site, std::string(absl::StripPrefix(name, "apps/")), consent);
 }
 
 model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name) {

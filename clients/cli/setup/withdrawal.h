@@ -9,11 +9,11 @@
 
 namespace pando::cli::setup {
 
-// `name` is that of an application, "admin", "monitoring", or a host that is no member. All but a
-// host get new credentials.
+// `name` is that of an application or an administrator, "admin", "monitoring", or a host that is no
+// member. All but a host get new credentials.
 absl::Status WithdrawByName(Site* site, const std::string& name);
-// Withdraws all credentials that the application has or could get, and forgets it.
-absl::Status RetireApplication(Site* site, const std::string& name, const Consent& consent);
+// Withdraws all credentials that an application or an administrator has or could get.
+absl::Status RetireByName(Site* site, const std::string& name, const Consent& consent);
 
 // Returns the withdrawal of all certificates with this common name that have been issued so far.
 model::Withdrawal CertificatesSoFar(const Site& site, const std::string& name);

@@ -141,6 +141,11 @@ overrides the chart. */}}
   value: "on"
 {{- end }}
 {{- end }}
+{{- if and (.Values.init).enabled (not .Values.tls.optional) }}
+# The profiles of `pando add-admin` have such subjects.
+- name: PANDO_SUPER_SUBJECT
+  value: {{ printf "CN=admin-*,O=Pando %s" .Values.init.clusterId | quote }}
+{{- end }}
 {{- with .Values.admin.identities }}
 - name: PANDO_ADMIN_IDENTITY
   value: {{ include "pando.literal" (join ";" .) }}

@@ -54,7 +54,8 @@ Connection::Connection(WatcherId id, Options options, PortState* state, Host* ho
 
 void Connection::AddIdentity(model::Identity identity) {
   CHECK(awaiting_handshake());
-  CHECK(authenticator_.Grant(std::move(identity), /*super=*/false));
+  const bool super = ctx_.options.access->IsSuperCertificate(identity);
+  CHECK(authenticator_.Grant(std::move(identity), super));
 }
 
 void Connection::OnFourLetterWord() {

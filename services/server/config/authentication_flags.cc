@@ -31,6 +31,13 @@ absl::Status SetSaslSuperUsers(std::string_view text, std::vector<std::string>* 
   return absl::OkStatus();
 }
 
+absl::Status SetSuperSubject(std::string_view text, std::string* to) {
+  if (!text.contains('=') || text.starts_with('*') || std::ranges::count(text, '*') > 1)
+    return InvalidValue(text, "must be a subject like CN=admin-*,O=Example, with at most one *");
+  *to = text;
+  return absl::OkStatus();
+}
+
 absl::Status SetSaslStrip(std::string_view text, sasl::Strip* to) {
   PANDO_RETURN_IF_ERROR(CheckList(text));
   for (const std::string_view part : base::SplitList(text)) {
@@ -81,6 +88,9 @@ std::vector<Flag> AuthenticationFlags(Config& config) {
        Bind(&config.access.super_digest, SetSuperDigest,
             [&] { return SetOrNot(!config.access.super_digest.empty()); }),
        "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
+      {"super-subject", "SUBJECT", Bind(&config.access.super_subject, SetSuperSubject),
+       "Subject of the client certificates whose holders are superusers. A * stands for any name, "
+       "as in the certificates of 'pando add-admin'"},
       {"digest-algorithm", "NAME",
        WithDefault(acl::NameOf(config.access.digest_algorithm),
                    Bind(&config.access.digest_algorithm, SetDigestAlgorithm,
@@ -138,16 +148,16 @@ std::vector<Flag> AuthenticationFlags(Config& config) {
 
 absl::Status CheckAuthenticationFlags(ParsedFlags* parsed) {
   Config& config = parsed->config;
-  if (config.access.super_digest.empty() && config.access.administrators.empty() &&
-      config.sasl.super_users.empty() && !config.has_admin_credential) {
+  const bool has_superuser = !config.access.super_digest.empty() ||
+                             !config.access.super_subject.empty() ||
+                             !config.sasl.super_users.empty();
+  if (!has_superuser && config.access.administrators.empty() && !config.has_admin_credential) {
     config.has_admin_credential = config.ports.AdmitRemoteClients();
     if (!config.has_admin_credential)
       config.access.administrators = {{model::kAdmin, acl::kAnyone}};
   }
   // Only a bootstrap proves that all founders are new enough to close the root.
-  if (config.replica.founds_closed_root &&
-      (!config.replica.needs_bootstrap ||
-       (config.access.super_digest.empty() && config.sasl.super_users.empty()))) {
+  if (config.replica.founds_closed_root && (!config.replica.needs_bootstrap || !has_superuser)) {
     return absl::InvalidArgumentError(
         "--closed-root requires --cluster-id, and a superuser: --super-digest or "
         "--sasl-super-users");

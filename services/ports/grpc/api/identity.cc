@@ -132,7 +132,9 @@ Error IdentitiesOf(const CallContext& context, ServerState* server,
     }
     if (server->options().tls != nullptr) AddCertificateIdentities(context, server, out);
   }
-  bool super = false;
+  bool super = std::ranges::any_of(*out, [&](const model::Identity& identity) {
+    return server->options().access.IsSuperCertificate(identity);
+  });
   for (const grpc_metadata& entry : context.metadata()) {
     if (TextOf(entry.key) != kAuth && TextOf(entry.key) != kBinaryAuth) continue;
     if (IsProxyMark(entry)) continue;
