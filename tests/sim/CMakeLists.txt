@@ -26,7 +26,7 @@ if(NOT PANDO_GRPC OR PANDO_SANITIZE)
   return()
 endif()
 add_library(pando_sim_commands STATIC EXCLUDE_FROM_ALL
-  successions/sim_command.cc successions/world.cc successions/random_run.cc)
+  successions/session_keeper.cc successions/sim_command.cc successions/world.cc successions/random_run.cc)
 target_link_libraries(pando_sim_commands PUBLIC pando_sim pando_cli pando_api GTest::gtest
   PRIVATE pando_warnings)
 pando_build_quickly(pando_sim_commands)

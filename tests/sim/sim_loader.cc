@@ -5,7 +5,7 @@
 #include "base/check.h"
 #include "codec/command.h"
 #include "codec/key_reference.h"
-#include "model/limits.h"
+#include "machine/first_revision.h"
 #include "model/lineage.h"
 #include "store/exchange.h"
 
@@ -60,12 +60,11 @@ SimData RestoreData(const StoredState& backup, const model::Succession& successi
   SimData data{.stored = {.records = backup.records,
                           .term = is_offline ? backup.term : succession.BaseTerm(backup.term)}};
   StoredState& stored = data.stored;
-  const model::Revision base = succession.Base(backup.revision, now);
-  StoreApplied(machine->ResetForNewEnsemble(
-                   (is_offline ? backup.revision : base) + model::kRestoreRevisionGap, origin,
-                   /*keep_sessions=*/false),
+  const model::Revision first = machine::FirstRevisionOfRestore(*machine, succession.above, now);
+  StoreApplied(machine->ResetForNewEnsemble(is_offline ? backup.revision + 1 : first, origin,
+                                            /*keep_sessions=*/false),
                *machine, &stored);
-  stored.revision = base + model::kRestoreRevisionGap;
+  if (is_offline) stored.revision = first + 1;
   if (!is_offline) {
     StoreApplied(machine->ApplyMembership(stored.revision + 1, succession.members), *machine,
                  &stored);

@@ -187,7 +187,7 @@ SimLoader::Options SimServer::LoaderOptions() {
   wal.start_count_min = static_cast<uint64_t>(schedule_->now().since_start.count() / 1'000'000);
   wal.tail_bytes_max = options_.raft.tail_bytes_max;
   // Move the clock past the start of 2026. Before then, a successor's first revision does not
-  // depend on the time (model::RevisionsSkippedAt).
+  // depend on the time (machine/first_revision.h).
   const base::WallTime in_2027{Wall().ms + 100'000'000'000};
   return {disk_.get(), &data_, &rng_, options_.id, storage_, wal, in_2027, &upload_};
 }

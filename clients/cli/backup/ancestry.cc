@@ -19,8 +19,8 @@ absl::StatusOr<Ancestry> ReadAncestry(const codec::ReadBytes& read) {
   std::optional<base::WallTime> founded;
   uint64_t stamp = 0;
   std::vector<model::StorageId> storages;
+  model::Membership membership;
   codec::SnapshotDecoder decoder([&](std::string_view key, std::string_view value) {
-    model::Membership membership;
     if (key == members_key && codec::DecodeMembership(value, &membership)) {
       for (const model::Member& member : membership.members) {
         if (member.storage) storages.push_back(member.storage);
@@ -36,7 +36,8 @@ absl::StatusOr<Ancestry> ReadAncestry(const codec::ReadBytes& read) {
       codec::UnpackBackup("it", read, [&](std::string_view part) { return decoder.Feed(part); });
   const std::optional<codec::SnapshotHeader>& header = decoder.header();
   if (founded && header) {
-    return Ancestry{header->cluster, *founded, std::move(storages), header->mark.revision, stamp};
+    return Ancestry{header->cluster,       *founded, std::move(storages),
+                    header->mark.revision, stamp,    std::move(membership)};
   }
   return status.ok() ? absl::DataLossError("it is damaged: it has no root") : status;
 }

@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "codec/backup_form.h"
 #include "model/ids.h"
+#include "model/membership.h"
 
 namespace pando::cli {
 
@@ -24,6 +25,7 @@ struct Ancestry {
   model::Revision revision;
   // The stamp of the last command. Stamps never decrease within one log, even if a clock goes back.
   uint64_t stamp = 0;
+  model::Membership members = {};
 };
 
 using codec::TakeBytes;

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "absl/strings/str_cat.h"
@@ -19,6 +20,7 @@ namespace {
 
 struct RecoverQuorumArguments {
   std::vector<std::string> lost;
+  bool are_clients_stopped = false;
   bool yes = false;
 };
 
@@ -46,14 +48,21 @@ absl::Status RunRecoverQuorum(const Globals& globals, const RecoverQuorumArgumen
   const absl::StatusOr<RecoveryPlan> plan = FetchRecoveryPlan(globals, *declared_lost);
   if (!plan.ok()) return plan.status();
   PANDO_RETURN_IF_ERROR(doctor::CheckServersHaveWithdrawals(globals.Connect(), globals.profile));
-  std::fputs(RecoveryPlanText(*plan).c_str(), stderr);
+  std::string text = RecoveryPlanText(*plan);
+  if (!plan->has_leader) {
+    text += PromotionText(plan->servers.at(plan->survivor)) +
+            LeaseText(plan->servers, arguments.are_clients_stopped);
+  }
+  std::fputs(text.c_str(), stderr);
   if (!arguments.yes) PANDO_RETURN_IF_ERROR(ConfirmRecovery(globals, *declared_lost, *plan));
 
   const Connection connection = globals.ConnectWithoutRoot();
   const v1::StatusResponse& survivor = plan->has_leader ? v1::StatusResponse::default_instance()
                                                         : plan->servers.at(plan->survivor).status;
+  SuccessionSteps steps(*plan, connection.options().timeout);
+  if (arguments.are_clients_stopped) steps.SkipLeases();
   const absl::StatusOr<uint64_t> cluster =
-      RunSuccession(connection, SuccessionSteps(*plan, connection.options().timeout),
+      RunSuccession(connection, std::move(steps),
                     static_cast<uint64_t>(RowOf(survivor, plan->survivor).disk_bytes()));
   if (!cluster.ok()) return cluster.status();
   const std::string id = ClusterIdText(*cluster);
@@ -74,6 +83,7 @@ void AddRecoverQuorum(CommandLine* line) {
   AddList(command, "--lost", &arguments->lost,
           "Servers whose data you give up: they are down, or in a rival ensemble")
       ->type_name("ID,...");
+  command->add_flag("--clients-stopped", arguments->are_clients_stopped, kClientsStoppedHelp);
   command->add_flag("-y,--yes", arguments->yes, "Do not ask for confirmation");
   command->footer(
       "Acknowledged writes may be lost, and all sessions end. Exits with status 1 if the recovery "

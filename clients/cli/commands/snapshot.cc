@@ -233,7 +233,7 @@ void AddSnapshot(CommandLine* line) {
   restore->add_option("--id", options->id, "Id of the server (default 1)")->type_name("ID");
   restore
       ->add_option("--above", options->above,
-                   "Last revision of the ensemble being replaced, if that was restored too")
+                   "Last revision of the ensemble being replaced, if a clock is or was wrong")
       ->type_name("REVISION");
   restore->footer(
       "Run this for each server of the new ensemble, with the same FILE. Then start the servers "

@@ -97,6 +97,14 @@ std::map<int64_t, tls::Certificate> CertificatesOfServers(const Descriptions& se
   return certificates;
 }
 
+bool MayFoundClosedRoot(const Descriptions& servers) {
+  return std::ranges::any_of(servers, [](const auto& server) {
+    const auto& settings = server.second.settings();
+    const auto found = settings.find("closed-root");
+    return !server.second.has_header() || (found != settings.end() && found->second == "on");
+  });
+}
+
 bool WithdrawsCaOfServer(const model::Withdrawals& all, const v1::DescribeServerResponse& server) {
   const tls::Material trust = {
       .certificate_pem = "", .key_pem = "", .ca_pem = server.peer_cas(), .own = {}};
@@ -158,9 +166,10 @@ std::optional<Founding> AskFounding(const Connection& connection, const RestoreP
   return founding;
 }
 
-absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const std::string& profile,
-                                          const RestorePlan& plan, const RestoreTarget& target,
-                                          const BackupSource& backup) {
+absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection,
+                                              const std::string& profile, const RestorePlan& plan,
+                                              const RestoreTarget& target,
+                                              const BackupSource& backup) {
   const absl::StatusOr<RulesOfBackup> rules = ReadRulesOfBackup(backup);
   if (!rules.ok()) return rules.status();
   PANDO_RETURN_IF_ERROR(CheckServersHaveWithdrawals(connection, profile, rules->withdrawals));
@@ -178,7 +187,9 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const st
     servers[id] = AskDescription(&to_server).value_or(v1::DescribeServerResponse());
   }
   std::string text = WarnOfOtherFounding(target, backup) + WarnOfOtherSettings(*rules, servers);
+  bool opens_root = false;
   if (rules->has_open_root && !(root.ok() && LetsEveryoneWrite(*root))) {
+    opens_root = plan.cluster() != 0 || MayFoundClosedRoot(servers);
     text +=
         "- The backup's root is OPEN: every client that connects can then change it. To close it, "
         "run\n  `pando acl set / world:anyone:r` afterwards, and see `pando doctor` for the rest "
@@ -197,7 +208,7 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const st
                     ", whose certificate it has as withdrawn. Replace that server first\n  by "
                     "one with a new id (docs/disaster-recovery.md, Replace a host).\n");
   }
-  if (!members.ok()) return text;
+  if (!members.ok()) return RestoreWarnings{text, opens_root};
   for (const v1::Member& member : members->members()) {
     const auto version_max = static_cast<uint64_t>(member.machine_version_max());
     if (version_max == 0 || version_max >= rules->machine_version) continue;
@@ -206,7 +217,7 @@ absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const st
                     " of the state machine.\n  It has reported version ", version_max,
                     ", so upgrade it first.\n");
   }
-  return text;
+  return RestoreWarnings{text, opens_root};
 }
 
 }  // namespace pando::cli::doctor

@@ -17,12 +17,21 @@ namespace pando::cli::doctor {
 // Returns nullopt if the servers have no data.
 std::optional<Founding> AskFounding(const Connection& connection, const RestorePlan& plan);
 
-// Returns further lines for the text of the plan, or "". It asks the plan's servers with the
+struct RestoreWarnings {
+  // These are further lines for the text of the plan, or "".
+  std::string text;
+  // The backup's root is open to all, and that of the servers is not known to be. The root of
+  // servers without data is the one with which they would found an ensemble.
+  bool opens_root = false;
+};
+
+// Compares the backup with the servers. It asks the plan's servers with the
 // credentials of `connection`, and changes nothing. It fails if the backup cannot be read, or if
 // the restore would readmit what is withdrawn beside `profile` (folder_withdrawals.h).
-absl::StatusOr<std::string> WarnOfRestore(const Connection& connection, const std::string& profile,
-                                          const RestorePlan& plan, const RestoreTarget& target,
-                                          const BackupSource& backup);
+absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection,
+                                              const std::string& profile, const RestorePlan& plan,
+                                              const RestoreTarget& target,
+                                              const BackupSource& backup);
 
 }  // namespace pando::cli::doctor
 

@@ -69,6 +69,10 @@ absl::StatusOr<RecoveryPlan> PlanBesideLeader(const Survey& survey, const Survey
   plan.cluster = member.cluster();
   plan.survivor = member.status.leader_id();
   plan.has_leader = true;
+  plan.is_below_rival = std::ranges::any_of(plan.servers, [&](const auto& rival) {
+    return rival.second.status.server().last_log_revision() >
+           member.status.server().last_log_revision();
+  });
   return plan;
 }
 
@@ -238,9 +242,13 @@ std::string AdviceOnStoppedMembers(const Survey& survey) {
 
 std::string RecoveryPlanText(const RecoveryPlan& plan) {
   if (plan.has_leader) {
-    return absl::StrCat("Cluster ", ClusterIdText(plan.cluster),
-                        " has a leader, and goes on with its data and its sessions.\n\n",
-                        RivalsText(plan));
+    return absl::StrCat(
+        "Cluster ", ClusterIdText(plan.cluster),
+        " has a leader, and goes on with its data and its sessions.\n\n", RivalsText(plan),
+        plan.is_below_rival ? "- Its FENCING TOKENS ARE LOWER than those of the data that is given "
+                              "up. If a program has used one of those,\n  save a backup afterwards "
+                              "and restore it, which raises them.\n"
+                            : "");
   }
   std::string text = absl::StrCat(
       "Cluster ", ClusterIdText(plan.cluster),
@@ -251,8 +259,7 @@ std::string RecoveryPlanText(const RecoveryPlan& plan) {
       ",\nand would go on as the only voter of a restored ensemble with a new cluster id.\n\n",
       RivalsText(plan), "- Writes that server ", plan.survivor,
       " has not received are lost, even if they were acknowledged.\n",
-      "- All sessions end, with their ephemeral nodes and locks. A client that reaches no server\n"
-      "  relies on its locks until its session timeout has passed.\n");
+      "- All sessions end, with their ephemeral nodes and locks.\n");
   if (!plan.lost.empty()) {
     absl::StrAppend(
         &text, "- The data of ", ServersText(plan.lost), " is replaced by a copy. ",

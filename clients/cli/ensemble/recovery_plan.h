@@ -24,6 +24,8 @@ struct RecoveryPlan {
   int64_t last_revision = 0;
   // If the ensemble has a leader, it needs no successor, and only the `rivals` change.
   bool has_leader = false;
+  // The ensemble has a leader, and a rival has got to higher revisions than it has.
+  bool is_below_rival = false;
   // These members run without their data.
   std::set<int64_t> lost;
   // These members do not answer. The operator has declared the voters among them lost.

@@ -26,14 +26,49 @@ const std::string& KnownPeerAddress(const Survey::Answer& view, int64_t id) {
   return address.empty() ? RowOf(view.status, id).addresses().peer() : address;
 }
 
+bool VotesIn(const model::Member& member) {
+  return member.role == model::Member::Role::kVoter || member.becomes_voter;
+}
+
+// The roles of the known servers come from flags, which say nothing of later promotions. This
+// replaces them by those in `saved`.
+Survey WithSavedRoles(Survey survey, const model::Membership& saved) {
+  for (Survey::Answer& answer : survey.answers) {
+    for (v1::Member& server : *answer.status.mutable_server()->mutable_known_servers()) {
+      if (const model::Member* was =
+              saved.Find(model::ServerId(static_cast<uint64_t>(server.id()))))
+        server.set_role(VotesIn(*was) ? v1::MEMBER_ROLE_VOTER : v1::MEMBER_ROLE_LEARNER);
+    }
+  }
+  return survey;
+}
+
+std::set<int64_t> FindMissingVoters(const RestorePlan& plan, const model::Membership& saved) {
+  std::set<int64_t> missing;
+  for (const model::Member& member : saved.members) {
+    const auto id = static_cast<int64_t>(member.id.value());
+    const bool is_planned =
+        plan.servers.contains(id) || plan.silent.contains(id) || plan.left_out.contains(id);
+    if (VotesIn(member) && !is_planned) missing.insert(id);
+  }
+  return missing;
+}
+
+// Returns true if `view` has the server of `other` at that server's own peer address.
+bool KnowsServerOf(const Survey::Answer& view, const Survey::Answer& other) {
+  const std::string& own = KnownPeerAddress(other, other.id());
+  return !own.empty() && base::SameAddress(KnownPeerAddress(view, other.id()), own);
+}
+
 // Returns true if the answer is from a server that the operator means: one at an endpoint, or one
 // whose peer address an endpoint knows. Any unrelated server may answer at an address that only
-// comes from a list of members.
+// comes from a list of members. So one of another ensemble must know that endpoint too.
 bool IsMeant(const Survey& survey, const Survey::Answer& answer) {
-  const std::string& own = KnownPeerAddress(answer, answer.id());
   return answer.is_endpoint || std::ranges::any_of(survey.answers, [&](const Survey::Answer& view) {
-           return view.is_endpoint && !own.empty() &&
-                  base::SameAddress(KnownPeerAddress(view, answer.id()), own);
+           const bool is_of_other =
+               view.cluster() != 0 && answer.cluster() != 0 && view.cluster() != answer.cluster();
+           return view.is_endpoint && KnowsServerOf(view, answer) &&
+                  (!is_of_other || KnowsServerOf(answer, view));
          });
 }
 
@@ -182,9 +217,11 @@ bool RestorePlan::HasSameServers(const RestorePlan& other) const {
          std::ranges::equal(servers, other.servers, {}, storage, storage);
 }
 
-absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
+absl::StatusOr<RestorePlan> PlanRestore(const Survey& as_answered,
                                         const std::vector<std::string>& endpoints,
-                                        const std::set<int64_t>& declared_lost) {
+                                        const std::set<int64_t>& declared_lost,
+                                        const model::Membership& saved) {
+  const Survey survey = WithSavedRoles(as_answered, saved);
   PANDO_RETURN_IF_ERROR(CheckNoUnfinishedSuccessor(survey));
   PANDO_RETURN_IF_ERROR(CheckOneFounding(survey));
   RestorePlan plan;
@@ -218,6 +255,7 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
     if (!plan.servers.contains(row.id())) plan.silent.insert(row.id());
   }
   if (voters.empty()) AddListedServers(endpoints, &plan, &voters);
+  if (plan.cluster() == 0) plan.missing_voters = FindMissingVoters(plan, saved);
   PANDO_RETURN_IF_ERROR(CheckSilentVoters(plan, voters, declared_lost));
   ChooseReplacedLast(voters, declared_lost, &plan);
   return plan;

@@ -11,6 +11,7 @@
 #include "absl/status/statusor.h"
 #include "cli/ensemble/comparison.h"
 #include "cli/ensemble/survey.h"
+#include "model/membership.h"
 
 namespace pando::cli {
 
@@ -30,6 +31,9 @@ struct RestorePlan {
   std::set<int64_t> silent;
   // These servers of --initial-cluster do not answer, and no endpoint names their hosts.
   std::set<int64_t> left_out;
+  // These other servers have voted in the backup's ensemble. No server has data that says what has
+  // become of them, and they do not answer.
+  std::set<int64_t> missing_voters;
   // These servers keep their data until the successor is finished. Even together with the silent
   // servers, they are no majority of the old ensemble. If the command is interrupted, they and the
   // first server can go on with the old ensemble.
@@ -39,9 +43,13 @@ struct RestorePlan {
 
 // Returns FAILED_PRECONDITION, with what to do instead, if the servers do not belong together, or
 // if those that do not answer could go on as an ensemble and are not in `declared_lost`.
+//
+// `saved` are the members in the backup, if that is of the servers' ensemble. A server that the
+// first server's data does not list gets its role from there, and only otherwise from its flags.
 absl::StatusOr<RestorePlan> PlanRestore(const Survey& survey,
                                         const std::vector<std::string>& endpoints,
-                                        const std::set<int64_t>& declared_lost);
+                                        const std::set<int64_t>& declared_lost,
+                                        const model::Membership& saved);
 
 }  // namespace pando::cli
 

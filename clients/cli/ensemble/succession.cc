@@ -75,6 +75,23 @@ absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string
   return ids;
 }
 
+std::string PromotionText(const Survey::Answer& source) {
+  if (RowOf(source.status, source.id()).role() != v1::SERVER_ROLE_LEARNER) return "";
+  return absl::StrCat("- Server ", source.id(), " is a learner, and becomes a voter.\n");
+}
+
+std::string LeaseText(const std::map<int64_t, Survey::Answer>& servers, bool are_clients_stopped) {
+  const auto lease = std::chrono::ceil<std::chrono::seconds>(LongestLease(servers));
+  if (lease.count() == 0) return "";
+  if (are_clients_stopped) {
+    return absl::StrCat("- A client that still runs may rely on its locks for ", lease.count(),
+                        " s, while others can take them.\n");
+  }
+  return absl::StrCat("- No server serves for ", lease.count(),
+                      " s, until no client can rely on a lock of its present session. If all "
+                      "clients\n  are stopped, --clients-stopped skips this wait.\n");
+}
+
 absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection) {
   const std::chrono::milliseconds timeout = connection.options().timeout;
   const auto deadline = Connection::Clock::now() + SuccessionSteps::kFinishWithinMin + 2 * timeout;
@@ -121,15 +138,18 @@ absl::StatusOr<uint64_t> RunSuccession(const Connection& connection, SuccessionS
   }
   const std::chrono::milliseconds time_max =
       connection.options().timeout + std::chrono::seconds(30 + bytes / model::kMiB);
-  auto deadline = Connection::Clock::now() + time_max;
+  const auto started = Connection::Clock::now();
+  auto deadline = started + time_max;
   while (!steps.result()) {
     if (Connection::Clock::now() >= deadline) return steps.TimeoutError(time_max);
     std::this_thread::sleep_for(kSuccessionPollInterval);
     const SuccessionSteps::Stage before = steps.stage();
-    for (const ServerCall& call : steps.Next(PollServers(connection, steps.servers()))) {
+    const ServerStatuses statuses = PollServers(connection, steps.servers());
+    for (const ServerCall& call : steps.Next(statuses, {Connection::Clock::now() - started})) {
       steps.OnResponse(call, send(call));
     }
-    if (steps.stage() != before) deadline = Connection::Clock::now() + time_max;
+    if (steps.stage() != before || steps.waits_for_leases())
+      deadline = Connection::Clock::now() + time_max;
   }
   return *steps.result();
 }

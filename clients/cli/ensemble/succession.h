@@ -3,6 +3,7 @@
 #define PANDO_CLIENTS_CLI_ENSEMBLE_SUCCESSION_H_
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -14,8 +15,18 @@
 
 namespace pando::cli {
 
+inline constexpr char kClientsStoppedHelp[] =
+    "All clients are stopped, so do not wait for their sessions to time out";
+
 // Parses the values of --lost.
 absl::StatusOr<std::set<int64_t>> ParseLostServers(const std::vector<std::string>& words);
+
+// Returns the line of a plan which says that `source` gets a vote, or "" if it has one.
+std::string PromotionText(const Survey::Answer& source);
+
+// Returns the line of a plan which says how long the command waits for the sessions of `servers`,
+// or "" if they have none.
+std::string LeaseText(const std::map<int64_t, Survey::Answer>& servers, bool are_clients_stopped);
 
 // Takes a survey. If a server has an unfinished successor, it first waits for that to end.
 absl::StatusOr<Survey> TakeSettledSurvey(const Connection& connection);

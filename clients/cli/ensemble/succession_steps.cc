@@ -10,6 +10,8 @@
 namespace pando::cli {
 namespace {
 
+constexpr std::chrono::seconds kPostponementInterval{1};
+
 int64_t FinishWithinMs(std::chrono::milliseconds timeout) {
   return std::clamp<std::chrono::milliseconds>(timeout, SuccessionSteps::kFinishWithinMin,
                                                std::chrono::hours(1))
@@ -23,6 +25,13 @@ const v1::StatusResponse* FindStatus(const ServerStatuses& statuses, int64_t id)
 }
 
 }  // namespace
+
+std::chrono::milliseconds LongestLease(const std::map<int64_t, Survey::Answer>& servers) {
+  int64_t longest_ms = 0;
+  for (const auto& [id, server] : servers)
+    longest_ms = std::max(longest_ms, server.status.server().longest_lease_ms());
+  return std::chrono::milliseconds(longest_ms);
+}
 
 SuccessionSteps::SuccessionSteps(const RestorePlan& plan, uint64_t upload, int64_t above,
                                  std::chrono::milliseconds timeout)
@@ -60,12 +69,16 @@ SuccessionSteps::SuccessionSteps(const RecoveryPlan& plan, std::chrono::millisec
   awaited_ = {first_};
 }
 
-std::vector<ServerCall> SuccessionSteps::Next(const ServerStatuses& statuses) {
+std::vector<ServerCall> SuccessionSteps::Next(const ServerStatuses& statuses, base::Instant now) {
   obstacle_.clear();
+  waits_for_leases_ = false;
   if (stage_ == Stage::kFollowing) return Follow(statuses);
-  for (const auto& [id, status] : statuses) NoteLog(status);
+  for (const auto& [id, status] : statuses) {
+    NoteLog(status);
+    lease_ = std::max(lease_, std::chrono::milliseconds(status.server().longest_lease_ms()));
+  }
   if (stage_ == Stage::kBuilding) CheckBuilt(statuses);
-  return stage_ == Stage::kFinishing ? Finish(statuses) : std::vector<ServerCall>();
+  return stage_ == Stage::kFinishing ? Finish(statuses, now) : std::vector<ServerCall>();
 }
 
 void SuccessionSteps::NoteLog(const v1::StatusResponse& status) {
@@ -91,7 +104,7 @@ void SuccessionSteps::CheckBuilt(const ServerStatuses& statuses) {
   }
 }
 
-std::vector<ServerCall> SuccessionSteps::Finish(const ServerStatuses& statuses) {
+std::vector<ServerCall> SuccessionSteps::Finish(const ServerStatuses& statuses, base::Instant now) {
   const v1::StatusResponse* const first = FindStatus(statuses, first_);
   if (first == nullptr) {
     WaitFor(first_, statuses);
@@ -121,11 +134,28 @@ std::vector<ServerCall> SuccessionSteps::Finish(const ServerStatuses& statuses) 
     if (status != nullptr && MayReplace(*status))
       calls.push_back(FollowCall(id, status->server().storage_id()));
   }
-  if (!obstacle_.empty()) return calls;
+  if (!obstacle_.empty()) {
+    without_majority_since_ = base::kNever;
+    return calls;
+  }
+  without_majority_since_ = std::min(without_majority_since_, now);
+  if (!skips_leases_ && now < without_majority_since_ + lease_) return Postpone(now);
   finish.set_successor_id(successor_);
   finish.set_last_log_term(newest_log_.first);
   finish.set_last_log_revision(newest_log_.second);
   return {{first_, std::move(finish)}};
+}
+
+// The first server is given more time again and again, and not the whole lease at once. So it goes
+// back to its old data just as soon if the command is interrupted while it waits.
+std::vector<ServerCall> SuccessionSteps::Postpone(base::Instant now) {
+  waits_for_leases_ = true;
+  if (now < next_postponement_) return {};
+  next_postponement_ = now + kPostponementInterval;
+  v1::FinishSuccessorRequest request;
+  request.set_successor_id(successor_);
+  request.set_postpone(true);
+  return {{first_, std::move(request)}};
 }
 
 std::vector<ServerCall> SuccessionSteps::Follow(const ServerStatuses& statuses) {

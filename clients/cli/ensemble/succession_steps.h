@@ -6,6 +6,9 @@
 // Invariant: FinishSuccessor is sent only in a round in which the servers that still have the old
 // ensemble's data are no majority of it, unless the operator has declared them lost.
 //
+// Invariant: the successor is finished only when the longest lease that any server has reported has
+// passed since the first such round, unless the operator has said that the clients are stopped.
+//
 // Invariant: a server is told to give up its data only if that is of an ensemble which the plan has
 // shown to the operator, or of one that the server has founded alone since then.
 #ifndef PANDO_CLIENTS_CLI_ENSEMBLE_SUCCESSION_STEPS_H_
@@ -22,6 +25,7 @@
 #include <vector>
 
 #include "absl/status/statusor.h"
+#include "base/time.h"
 #include "cli/ensemble/recovery_plan.h"
 #include "cli/ensemble/restore_plan.h"
 
@@ -29,6 +33,9 @@ namespace pando::cli {
 
 // This has the status of each server that has answered in one round, by its id.
 using ServerStatuses = std::map<int64_t, v1::StatusResponse>;
+
+// Returns the longest time for which a client may rely on a session of one of these servers.
+std::chrono::milliseconds LongestLease(const std::map<int64_t, Survey::Answer>& servers);
 
 struct ServerCall {
   using Request = std::variant<v1::RestoreRequest, v1::RecoverQuorumRequest,
@@ -56,11 +63,18 @@ class SuccessionSteps {
   // Returns the call that makes the first server build a successor, if the plan needs one.
   const std::optional<ServerCall>& order() const { return order_; }
   const std::map<int64_t, Survey::Answer>& servers() const { return servers_; }
-  std::vector<ServerCall> Next(const ServerStatuses& statuses);
+  // The operator has said that no client relies on a session any more.
+  void SkipLeases() { skips_leases_ = true; }
+  // `now` is a time after the last of the `statuses` has arrived.
+  std::vector<ServerCall> Next(const ServerStatuses& statuses, base::Instant now);
   // A failed call is repeated in the next round. Its error only explains a later failure.
   void OnResponse(const ServerCall& call, const absl::Status& status);
 
   Stage stage() const { return stage_; }
+  // Returns true if the last round has waited only for the leases to end.
+  bool waits_for_leases() const { return waits_for_leases_; }
+  // Returns the id of the ensemble that the command has built or keeps, or 0 until it is known.
+  uint64_t successor() const { return successor_; }
   // Returns the id of the ensemble that the servers have now, or nullopt until the command ends.
   const std::optional<absl::StatusOr<uint64_t>>& result() const { return result_; }
   // Returns the error of a command that has waited for `waited` in its present stage.
@@ -68,7 +82,8 @@ class SuccessionSteps {
 
  private:
   void CheckBuilt(const ServerStatuses& statuses);
-  std::vector<ServerCall> Finish(const ServerStatuses& statuses);
+  std::vector<ServerCall> Finish(const ServerStatuses& statuses, base::Instant now);
+  std::vector<ServerCall> Postpone(base::Instant now);
   std::vector<ServerCall> Follow(const ServerStatuses& statuses);
   void NoteLog(const v1::StatusResponse& status);
   // Returns true if the server has given up its old data, and is empty or in the successor.
@@ -91,6 +106,13 @@ class SuccessionSteps {
   uint64_t successor_ = 0;
   // This is the term and the revision of the newest log that was seen in the old ensemble.
   std::pair<int64_t, int64_t> newest_log_;
+  bool skips_leases_ = false;
+  // This is the longest lease that a server has reported before the successor was finished.
+  std::chrono::milliseconds lease_ = LongestLease(servers_);
+  // From this time on, the old ensemble has had no majority. It is kNever until then.
+  base::Instant without_majority_since_ = base::kNever;
+  base::Instant next_postponement_;
+  bool waits_for_leases_ = false;
   // This has the last refusal of each server.
   std::map<int64_t, std::string> refusals_;
   // The server that the last round was waiting for, and the reason.

@@ -82,6 +82,7 @@ struct FinishSuccessor {
   model::ClusterId successor = {};
   model::LogPosition last_log = {};
   std::vector<model::StorageId> replaced = {};
+  bool postpones = false;
 };
 struct FollowSuccessor {
   model::StorageId storage;

@@ -106,32 +106,15 @@ std::optional<SharedPredecessor> FindShared(const EnsembleSummary& own,
   return std::nullopt;
 }
 
-// An ensemble that was restored on an empty server has no record of the ensemble that it has
-// replaced, and its `founded` is the ctime of the backup's root. So different values of `founded`
-// prove two separate foundings only if both lineages go back to the same cluster id.
-bool MayBeOfOneLine(const EnsembleSummary& own, const EnsembleSummary& other) {
-  const auto oldest = [](const model::Lineage& lineage) {
-    return lineage.predecessors.empty() ? lineage.cluster : lineage.predecessors.back().cluster;
-  };
-  return model::AreRelated(own.lineage.cluster, other.lineage.cluster) &&
-         (own.founded == other.founded || oldest(own.lineage) != oldest(other.lineage));
-}
-
-// Returns true if `own` prevails over `other`, where neither has replaced the other. The servers of
-// both ensembles come to the same result.
+// Returns true if `own` prevails over `other`, where both have replaced the same predecessor. The
+// servers of both ensembles come to the same result. Of the two commands, the one that has seen
+// more of the predecessor's log cannot have been the earlier one, so its successor ranks higher.
 bool Prevails(const EnsembleSummary& own, const EnsembleSummary& other,
-              const std::optional<SharedPredecessor>& shared) {
-  // Of two commands that have replaced the same predecessor, the one that has seen more of its log
-  // cannot have been the earlier one, so its successor ranks higher.
-  const auto rank = [](const EnsembleSummary& one, const Predecessor* replaced,
-                       const EnsembleSummary& rival) {
-    return std::tuple(one.voters,
-                      replaced != nullptr ? replaced->given_up.revision : model::Revision(),
-                      model::IsOrReplaces(one.lineage.cluster, rival.lineage.cluster),
-                      one.has_writes, one.lineage.cluster);
+              const SharedPredecessor& shared) {
+  const auto rank = [](const EnsembleSummary& one, const Predecessor& replaced) {
+    return std::tuple(one.voters, replaced.given_up.revision, one.has_writes, one.lineage.cluster);
   };
-  return rank(own, shared ? shared->own : nullptr, other) >
-         rank(other, shared ? shared->other : nullptr, own);
+  return rank(own, *shared.own) > rank(other, *shared.other);
 }
 
 }  // namespace
@@ -145,14 +128,19 @@ Rivalry JudgeRival(const EnsembleSummary& own, const OwnFacts& facts,
     return is_exposed && OriginalPrevails(other, own) ? Rivalry::kStop : Rivalry::kGoOn;
   }
   const std::optional<SharedPredecessor> shared = FindShared(own, other);
-  if (!shared && !MayBeOfOneLine(own, other)) return Rivalry::kUnrelated;
-  if (!other.has_leader || !facts.is_member || Prevails(own, other, shared)) return Rivalry::kGoOn;
+  if (!shared) {
+    const bool stops = Is(model::Mutant::kStrangerPrevails) && other.has_leader &&
+                       other.voters >= own.voters &&
+                       model::IsOrReplaces(other.lineage.cluster, own.lineage.cluster);
+    return stops ? Rivalry::kStop : Rivalry::kUnrelated;
+  }
+  if (!other.has_leader || !facts.is_member || Prevails(own, other, *shared)) return Rivalry::kGoOn;
   // A successor to which no client has written has only the data of its source. If the command that
   // made the other ensemble has given up that data, this server can yield without losing a write.
   // A server that has stopped for its own predecessor was exposed as a copy. It must not yield,
   // because it would join as the member whose directory it was copied from.
-  const bool is_exposed_copy = shared && own.lineage.stopped_for == shared->own->cluster;
-  const bool is_given_up = shared && !is_exposed_copy && !facts.last_write &&
+  const bool is_exposed_copy = own.lineage.stopped_for == shared->own->cluster;
+  const bool is_given_up = !is_exposed_copy && !facts.last_write &&
                            shared->own->source != shared->other->source &&
                            HasStorage(shared->other->members, shared->own->source) &&
                            shared->own->source_end <= shared->other->given_up;

@@ -3,7 +3,8 @@
 //
 //   1. A server gives up data only if a finished command has given up exactly that data.
 //   2. Of two ensembles of one line, at most one goes on. The other keeps its data.
-//   3. A copy whose original has gone on, and a volume of another founding, stop no ensemble.
+//   3. Only the record of a command stops a server: that of a command which has replaced its
+//      ensemble, or a predecessor of that. A copy whose original has gone on stops no ensemble.
 //
 // The function reads no clock. But it compares start counts, which are raised to the wall clock. So
 // it can fail to recognise an old volume on a machine whose clock is behind. It is never called for
@@ -46,7 +47,7 @@ struct OwnFacts {
 };
 
 enum class Rivalry : uint8_t {
-  kUnrelated,   // The other ensemble is of another line.
+  kUnrelated,   // The other ensemble is of another line, even if it has this one's backup.
   kGoOn,        // The server goes on. If one ensemble has to stop, it is the other one.
   kExposeCopy,  // The server goes on, and tells the other that it was built on a copy.
   kStop,        // The server stops serving, and keeps its data until a command decides.

@@ -146,11 +146,14 @@ TEST_F(RivalryTest, AnotherFoundingWithTheSameIdIsUnrelated) {
   EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, old_), kUnrelated);
 }
 
-TEST_F(RivalryTest, ABackupOfAnotherFoundingOnAnEmptyServerIsOfTheSameLine) {
+TEST_F(RivalryTest, AnEnsembleThatMerelyHasTheBackupIsUnrelated) {
   successor_.lineage.predecessors.clear();
-  ++successor_.founded;
-  EXPECT_EQ(Judge(), kGoOn);
-  EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, old_), kStop);
+  for (const uint64_t voters : {1U, 3U, 5U}) {
+    successor_.voters = voters;
+    EXPECT_EQ(Judge(), kUnrelated);
+    EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, old_), kUnrelated);
+    EXPECT_EQ(JudgeRival(SuccessorOf(2, 2), {.is_member = true}, successor_), kUnrelated);
+  }
 }
 
 TEST_F(RivalryTest, AnEarlierRehearsalStopsForALaterRecoveryOnAnotherServer) {
@@ -189,12 +192,11 @@ TEST_F(RivalryTest, AnExposedCopyDoesNotJoinALaterSuccessorOfItsOriginal) {
   EXPECT_EQ(JudgeRival(successor_, {.is_member = true}, later), kStop);
 }
 
-TEST_F(RivalryTest, OfAnyTwoEnsemblesThatHaveNotReplacedEachOtherExactlyOneGoesOn) {
+TEST_F(RivalryTest, OfAnyTwoSuccessorsOfOneEnsembleExactlyOneGoesOn) {
   base::Rng rng(1);
   const auto draw = [&] {
     model::EnsembleSummary one = SuccessorOf(rng.Between(1, 3), rng.Next());
     one.lineage.predecessors[0].given_up = At(3, rng.Between(49, 51));
-    if (rng.Chance(300)) one.lineage.predecessors.clear();
     one.voters = rng.Between(1, 3);
     one.has_writes = rng.Chance(500);
     return one;

@@ -10,6 +10,7 @@
 
 #include "acl/digest.h"
 #include "acl/session_password.h"
+#include "machine/first_revision.h"
 #include "machine/testing/machine_fixture.h"
 #include "model/machine_version.h"
 #include "model/sequence.h"
@@ -65,6 +66,16 @@ TEST_F(MoveTest, LacksOnlyTheZxidsBeforeItsFirstRestore) {
   EXPECT_TRUE(machine_.move()->Lacks(last + 1));
   EXPECT_TRUE(machine_.move()->Lacks(last + 99));
   EXPECT_FALSE(machine_.move()->Lacks(last + 100));
+}
+
+TEST_F(MoveTest, RestoresFollowTheClockAlsoAboveAHighZxid) {
+  revision_ = uint64_t{1} << 60;
+  Create("/old", "");
+  Move();
+  const base::WallTime now{1'800'000'000'000};
+  const model::Revision first = FirstRevisionOfRestore(machine_, {}, now);
+  EXPECT_GT(first, machine_.applied());
+  EXPECT_EQ(FirstRevisionOfRestore(machine_, first + 5, {now.ms + 1}), first + 1'000);
 }
 
 TEST_F(MoveTest, ZooKeeperClientsGetDerivedPasswordsUntilItIsFinal) {

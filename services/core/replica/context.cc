@@ -105,6 +105,7 @@ Context::Context(Options given_options, const lifecycle::StoredFacts& stored, Re
       last_recovered_write(LastWrite(recovered->raft.entries)),
       succession_error(recovered->succession_error),
       yielded_to(recovered->yielded_to),
+      replaced_lease_ms(recovered->unfinished ? recovered->unfinished->longest_lease_ms : 0),
       raft(RaftConfig(options),
            TakeLog(recovered,
                    lifecycle::FirstMembership(options, stored, adapters.peers != nullptr)),

@@ -149,6 +149,8 @@ class Context {
   const model::Revision last_recovered_write;
   const std::string succession_error;  // as in Recovered
   const model::StorageId yielded_to;   // as in Recovered
+  // If this start has built a successor, this is the longest lease of the data that it replaces.
+  const int64_t replaced_lease_ms;
 
   raft::Raft raft;
   AppliedState state;

@@ -63,6 +63,19 @@ TEST(Codec, ALargeCommandTakesLittleMoreMemoryThanItsData) {
   }
 }
 
+TEST(Codec, RetiredStoragesFollowTheListingsOfAMembership) {
+  const model::Membership written{
+      .members = {{.id = model::ServerId(1), .listing = {"a:1", 3888, "a:2181"}}},
+      .retired = {model::StorageId(7), model::StorageId(UINT64_MAX)}};
+  const std::string bytes = EncodeMembership(written);
+  model::Membership read;
+  ASSERT_TRUE(DecodeMembership(bytes, &read));
+  EXPECT_TRUE(read == written);
+  EXPECT_FALSE(DecodeMembership(bytes.substr(0, bytes.size() - 1), &read));
+  ASSERT_TRUE(DecodeMembership(EncodeMembership({written.members}), &read));
+  EXPECT_TRUE(read.retired.empty());
+}
+
 // Not for formats that end with raw bytes, such as node data: truncated, they are still valid.
 TEST(Codec, RejectsTruncatedAndTrailingBytes) {
   for (const std::string name : {"command", "reply", "changes", "directory", "acl", "session",

@@ -1,5 +1,7 @@
 #include "codec/membership.h"
 
+#include <vector>
+
 #include "base/wire.h"
 #include "codec/parts.h"
 
@@ -12,6 +14,14 @@ enum class StoredRole : uint8_t { kVoter = 1, kLearner = 2, kBecomesVoter = 3 };
 StoredRole StoredRoleOf(const model::Member& member) {
   if (member.role == model::Member::Role::kVoter) return StoredRole::kVoter;
   return member.becomes_voter ? StoredRole::kBecomesVoter : StoredRole::kLearner;
+}
+
+// The list is not empty, and reaches to the end of the bytes.
+bool ReadRetired(base::Reader* reader, std::vector<model::StorageId>* retired) {
+  do {
+    Read(reader, &retired->emplace_back());
+  } while (reader->ok() && !reader->at_end());
+  return reader->done();
 }
 
 }  // namespace
@@ -39,6 +49,9 @@ std::string EncodeMembership(const model::Membership& membership) {
     writer.Varint(member.listing.election_port);
     writer.Bytes(member.listing.zookeeper_address);
   }
+  if (membership.retired.empty()) return bytes;
+  Write(&writer, model::ServerId());  // No listing has this id.
+  for (const model::StorageId storage : membership.retired) Write(&writer, storage);
   return bytes;
 }
 
@@ -66,9 +79,11 @@ bool DecodeMembership(std::string_view bytes, model::Membership* membership) {
     member.version_max = static_cast<uint32_t>(version_max);
     member.listing = {};
   }
+  membership->retired.clear();
   for (before = {}; reader.ok() && !reader.at_end();) {
     model::ServerId id;
     Read(&reader, &id);
+    if (!id) return ReadRetired(&reader, &membership->retired);
     model::Member* const member = membership->Find(id);
     if (member == nullptr || id <= before) return false;
     before = id;

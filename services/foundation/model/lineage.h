@@ -1,14 +1,12 @@
 // How a restored ensemble relates to the earlier ones. Its id shows which one it was restored from,
-// so that clients can follow, and its revisions begin above theirs.
+// so that clients can follow.
 #ifndef PANDO_MODEL_LINEAGE_H_
 #define PANDO_MODEL_LINEAGE_H_
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 
 #include "absl/strings/str_cat.h"
-#include "base/time.h"
 #include "model/ids.h"
 #include "model/reply.h"
 
@@ -52,12 +50,15 @@ constexpr bool AreRelated(ClusterId a, ClusterId b) {
 }
 
 // Returns the id of a new ensemble whose servers' configuration names the ensemble `named`, which
-// may be none. A backup of another ensemble, or of ZooKeeper, counts as a restore of `named`.
+// may be none. A backup of another ensemble, or of ZooKeeper, counts as a restore of `named`. Once
+// the count of restores has reached the highest value that IsRestoredFrom accepts, it stays there.
 constexpr ClusterId NewClusterId(ClusterId named, uint64_t origin, uint64_t random) {
   const ClusterId drawn = NewClusterId(origin, random);
   if (!named) return drawn;
   if (origin == 0) return named;
-  return IsOrReplaces(drawn, named) ? drawn : NewClusterId(OriginOf(named, origin), random);
+  if (IsOrReplaces(drawn, named)) return drawn;
+  const ClusterId uncounted(drawn.value() - (kOwnIdMask + 1));
+  return IsOrReplaces(uncounted, named) ? uncounted : NewClusterId(OriginOf(named, origin), random);
 }
 
 // Returns the 16 hexadecimal digits by which operators know an ensemble.
@@ -87,16 +88,6 @@ inline Error CheckCluster(ClusterId ensemble, ClusterId named, SessionId session
           .detail = "header.cluster_id is that of another ensemble: this server's is " +
                     std::to_string(ensemble.value()),
           .restored_cluster = restored};
-}
-
-// A restore skips one revision for each microsecond from the start of 2026 until `now`. No ensemble
-// uses revisions that fast, so a later restore of the same backup, or of a newer one, begins above
-// all revisions of an earlier restore. The limit keeps a clock that is far off from using them up.
-constexpr uint64_t RevisionsSkippedAt(base::WallTime now) {
-  constexpr int64_t kStartMs = 1'767'225'600'000;
-  constexpr int64_t kCenturyMs = int64_t{100} * 365 * 24 * 3'600'000;
-  return static_cast<uint64_t>(std::clamp(now.ms, kStartMs, kStartMs + kCenturyMs) - kStartMs) *
-         1'000;
 }
 
 }  // namespace pando::model

@@ -26,5 +26,17 @@ TEST(Lineage, RestoresAreRecognizedInOneDirection) {
   }
 }
 
+TEST(Lineage, ClientsCanFollowEachOfManyRestores) {
+  base::Rng rng(1);
+  const ClusterId named = NewClusterId(0, rng.Next());
+  ClusterId last = named;
+  for (int i = 0; i < 300; ++i) {
+    const ClusterId next = NewClusterId(named, OriginOf(last, rng.Next()), rng.Next());
+    ASSERT_TRUE(IsRestoredFrom(next, last)) << "restore " << i;
+    ASSERT_TRUE(IsOrReplaces(next, named)) << "restore " << i;
+    last = next;
+  }
+}
+
 }  // namespace
 }  // namespace pando::model

@@ -58,7 +58,10 @@ inline constexpr uint32_t kKeptDataVersion = 15;
 // Lets a node that is created without an ACL inherit that of its parent (acl/inheritance.h).
 inline constexpr uint32_t kInheritedAclVersion = 16;
 
-inline constexpr uint32_t kNewestVersion = kInheritedAclVersion;
+// Adds the storage ids of former members to a membership (Membership::retired).
+inline constexpr uint32_t kRetiredStoragesVersion = 17;
+
+inline constexpr uint32_t kNewestVersion = kRetiredStoragesVersion;
 
 // The version of release 0.6.0. Earlier versions apply only to the entries of old logs: an ensemble
 // raises its version to this one before it serves (replica/members/version_floor.h).

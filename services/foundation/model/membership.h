@@ -43,6 +43,9 @@ struct Member {
 
 struct Membership {
   std::vector<Member> members;  // by id, without repeats
+  // The storage ids of the last members that were removed or replaced, the oldest first. A server
+  // with one of them is not added just because it asks. Empty below kRetiredStoragesVersion.
+  std::vector<StorageId> retired = {};
 
   // Returns null if there is no such member.
   const Member* Find(ServerId id) const {

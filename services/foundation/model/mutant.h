@@ -47,6 +47,11 @@ enum class Mutant : uint8_t {
   kRivalGoesOn,
   kCopyReplacesOriginal,
   kUnfinishedCounts,
+  kRolesFromFlags,
+  kRemovalForgotten,
+  kRevisionJumpsAddUp,
+  kStrangerPrevails,
+  kLeasesNotAwaited,
   // Reads.
   kReadBeforeReplay,
   kReadBeforeNoop,

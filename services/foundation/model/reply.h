@@ -239,6 +239,7 @@ struct EnsembleStatus {
     bool has_unfinished_successor = false;
     ClusterId stopped_for = {};
     std::vector<ServerId> of_other_founding = {};
+    int64_t longest_lease_ms = 0;
     friend bool operator==(const Server&, const Server&) = default;
   };
   ClusterId cluster;

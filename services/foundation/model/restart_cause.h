@@ -9,7 +9,6 @@
 #include <variant>
 #include <vector>
 
-#include "base/time.h"
 #include "model/ids.h"
 #include "model/lineage.h"
 #include "model/membership.h"
@@ -29,11 +28,6 @@ struct Damage {
 // An operator has ordered this server to become the only voter of its ensemble's successor. The
 // other members copy its state.
 struct Succession {
-  // Returns the revision above which the successor begins, if it is built from a state at
-  // `revision`.
-  Revision Base(Revision revision, base::WallTime now) const {
-    return std::max(above, revision + RevisionsSkippedAt(now));
-  }
   // Returns the term after which the successor begins. It is far above the old ensemble's term,
   // because a server without data may hear from the old leader just before it hears from the new
   // one.
@@ -63,6 +57,8 @@ struct Succession {
   // The time that the command has to finish the successor. If it is 0, the server finishes the
   // successor itself, at once.
   uint64_t finish_within_ms = 0;
+  // This is for the data that the successor replaces, as in EnsembleStatus::Server.
+  int64_t longest_lease_ms = 0;
 };
 
 // This server's ensemble has a successor, from which the server is to get its data.

@@ -1,6 +1,6 @@
 // These are the facts by which the servers of two ensembles of one line decide which of them goes
 // on (docs/protocols.md). A line is an ensemble with all successors that restores and recoveries
-// have made of it.
+// have made of its data directories. An ensemble that merely has its backup begins another line.
 #ifndef PANDO_MODEL_SUCCESSION_H_
 #define PANDO_MODEL_SUCCESSION_H_
 

@@ -19,6 +19,7 @@
 #include "data_dir/machine_version.h"
 #include "data_dir/offline.h"
 #include "data_dir/start.h"
+#include "machine/first_revision.h"
 #include "machine/machine.h"
 #include "migration/largest_value.h"
 #include "model/limits.h"
@@ -131,16 +132,19 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, const Config& config,
   // A backup without a cluster id was converted from ZooKeeper's files.
   const bool is_move = !machine.cluster();
   if (is_move) PANDO_RETURN_IF_ERROR(largest.CheckFits(config.value_bytes_max));
-  const model::Revision above = succession != nullptr
-                                    ? succession->Base(header->mark.revision, posix::WallNow())
-                                    : config.restore_above;
-  const model::Revision base = std::max(header->mark.revision, above);
-  if (base.value() > model::kRestoreRevisionMax) {
+  const model::Revision above = succession != nullptr ? succession->above : config.restore_above;
+  const model::Revision known = std::max(header->mark.revision, above);
+  if (known.value() > model::kRestoreRevisionMax) {
     return absl::DataLossError(
-        absl::StrCat(backup.path, ": revision ", base.value(), " is too high to be restored"));
+        absl::StrCat(backup.path, ": revision ", known.value(), " is too high to be restored"));
   }
+  const model::Revision first = machine::FirstRevisionOfRestore(machine, above, posix::WallNow());
   InitialState initial{.from = *header, .before = machine.counts(), .machine = std::move(loaded)};
-  initial.mark.revision = AboveNearSessions(base + model::kRestoreRevisionGap, machine);
+  // Servers that each restore the backup must get the same records, so their clocks must not affect
+  // the revision at which these change.
+  initial.mark.revision = known + (is_move ? model::kRestoreRevisionGap : 1);
+  if (succession != nullptr) initial.mark.revision = first;
+  if (is_move) initial.mark.revision = AboveNearSessions(initial.mark.revision, machine);
   initial.mark.term =
       succession != nullptr ? succession->BaseTerm(header->mark.term) : header->mark.term;
   const uint64_t origin =
@@ -161,7 +165,7 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, const Config& config,
       machine.ResetForNewEnsemble(initial.mark.revision, origin, keep_sessions).delta);
   // Kept sessions might not outlast the snapshot with which the servers then agree on a revision.
   if (!keep_sessions && members.members.empty()) {
-    initial.mark.revision = initial.mark.revision + model::RevisionsSkippedAt(posix::WallNow());
+    initial.mark.revision = first + 1;
     machine.ApplyNoop(initial.mark.revision);
   }
   if (!members.members.empty()) {

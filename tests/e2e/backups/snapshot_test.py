@@ -242,7 +242,11 @@ class RestoreOne(SnapshotTest):
         last = self.inspected(second)["revision"]
         twice = self.restored(path, "--above", last, server_id=3).start()
         made = json.loads(twice.pando("create", "/new", "-o", "json").stdout)["stat"]
-        self.assertGreater(made["create_revision"], last + GAP)
+        self.assertGreater(made["create_revision"], last)
+        # The clock is far from this revision, so the restore cannot rely on it.
+        ahead = self.restored(path, "--above", 2 * last, server_id=4).start()
+        made = json.loads(ahead.pando("create", "/new", "-o", "json").stdout)["stat"]
+        self.assertGreater(made["create_revision"], 2 * last + GAP)
 
     def test_each_restore_gives_out_higher_tokens(self):
         old = self.filled()

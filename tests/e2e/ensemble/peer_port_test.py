@@ -16,7 +16,7 @@ from harness.protobuf import field, varint
 
 CHANNEL = "/pando.internal.v1.PeerService/Channel"
 INSTALL = "/pando.internal.v1.PeerService/Install"
-MACHINE_VERSION = 16
+MACHINE_VERSION = 17
 PROTOCOL = 3
 VOTER = 1
 FRAME_BYTES_MAX = 8 << 20

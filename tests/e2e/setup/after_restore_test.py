@@ -107,6 +107,14 @@ class AfterRestore(HostsCase):
         self.assertNotIn("OPEN", self.plan())
         self.admin("acl", "set", "/", "world:anyone:r")
         self.assertIn("root is OPEN", self.plan())
+        (host,) = self.hosts
+        host.stop()
+        shutil.rmtree(host.root / "var/lib/pando")
+        self.install()
+        for word in ("--yes", "--if-empty"):
+            self.assertIn("add --open-root", self.admin("restore", "last.backup", word,
+                                                        status=REFUSED))
+        self.admin("restore", "last.backup", "--if-empty", "--open-root")
 
     def test_the_plan_says_that_a_server_would_be_shut_out(self):
         self.found(3)

@@ -15,6 +15,7 @@ namespace {
 World::Options DrawWorld(base::Rng* rng, TraceLine trace) {
   World::Options options{.seed = rng->Next(), .has_id = rng->Chance(850)};
   if (rng->Chance(700)) options.clock_error_max = std::chrono::hours(5);
+  options.has_sessions = rng->Chance(400);
   options.network.delay_max = std::chrono::microseconds(rng->Between(100, 5'000));
   options.network.drop = options.network.duplicate = options.network.reorder = rng->Below(10);
   options.trace = std::move(trace);
@@ -46,7 +47,9 @@ class RandomRun {
   void MissRestore();
   void InterruptRestore();
   void Rehearse();
+  void RehearseBackup();
   void MountOldVolume();
+  void LoseAllVolumes();
   // These scenarios can begin in any state.
   void Restore();
   void LoseMajority();
@@ -67,12 +70,15 @@ SuccessionTotals RandomRun::Run() {
   for (uint64_t round = rng_.Between(2, 4); round > 0; --round) {
     world_.SetWriting(rng_.Chance(700));
     if (rng_.Chance(400)) KeepVolume(AnyHost());
-    const uint64_t opening = rng_.Below(8);
+    const uint64_t opening = rng_.Below(12);
     if (opening == 0) MissRestore();
     if (opening == 1) Rehearse();
     if (opening == 2) MountOldVolume();
     if (opening == 3) InterruptRestore();
-    for (uint64_t step = rng_.Between(opening < 4 ? 0 : 1, 4); step > 0; --step) {
+    if (opening == 4 && options_.has_id) LoseAllVolumes();
+    if (opening == 5) world_.RemoveServerWhileItJoins();
+    if (opening == 6) RehearseBackup();
+    for (uint64_t step = rng_.Between(opening < 7 ? 0 : 1, 4); step > 0; --step) {
       const uint64_t kind = rng_.Below(10);
       kind < 4 ? Restore() : kind < 6 ? LoseMajority() : StrikeHost();
       if (rng_.Chance(300)) world_.SetWriting(rng_.Chance(700));
@@ -164,6 +170,12 @@ void RandomRun::Rehearse() {
   if (rng_.Chance(300)) world_.ReplaceVolume(After(original), nullptr);
 }
 
+void RandomRun::RehearseBackup() {
+  const uint64_t dead = AnyHost();
+  world_.RehearseBackup(dead, rng_.Chance(500));
+  ++totals_.rehearsals;
+}
+
 // Only volumes of other ensembles are mounted here. Rolling a member back within its own ensemble
 // is tested by the simulator's main runs.
 void RandomRun::MountOldVolume() {
@@ -171,6 +183,12 @@ void RandomRun::MountOldVolume() {
   const SimServer::Image& image = old_volumes_[rng_.Below(old_volumes_.size())];
   if (world_.MountOldVolume(image)) ++totals_.old_volumes;
   world_.RunFor(std::chrono::seconds(4));
+}
+
+void RandomRun::LoseAllVolumes() {
+  for (uint64_t restores = rng_.Below(3); restores > 0; --restores) RunCommand({.restores = true});
+  world_.WriteAt(AnyHost());
+  world_.RestoreOnEmptyVolumes(AnyHost());
 }
 
 void RandomRun::Restore() {
@@ -202,7 +220,6 @@ void RandomRun::LoseMajority() {
     ++totals_.moves;
   }
   world_.RunFor(std::chrono::seconds(4));
-  const bool has_data = bool{world_.server(survivor).cluster()};
   if (!RunCommand({.restores = rng_.Chance(300),
                    .is_cut_off = world_.IsCutOff(survivor),
                    .before_call = rng_.Chance(500) ? DrawMishap() : nullptr}) ||
@@ -211,11 +228,7 @@ void RandomRun::LoseMajority() {
   }
   if (rng_.Chance(500)) world_.WriteAt(survivor);
   if (rng_.Chance(500) && world_.Serves(survivor)) KeepVolume(survivor);
-  // Keep the other members if the survivor is an empty server at a new address. It has no record of
-  // them and they do not know its address, so the two ensembles could never meet. For the same
-  // reason, such a survivor does not move once it has removed them.
-  if (rng_.Chance(700) || how == 1 || (survivor == moved_host_ && !has_data)) return;
-  if (!has_data && moved_host_ == 0) moved_host_ = survivor;
+  if (rng_.Chance(700) || how == 1) return;
   world_.RemoveMember(survivor, After(survivor));
   world_.RemoveMember(survivor, After(After(survivor)));
 }

@@ -7,6 +7,8 @@
 #include "absl/strings/str_cat.h"
 #include "api/translate_cluster.h"
 #include "base/overloaded.h"
+#include "codec/membership.h"
+#include "codec/record.h"
 #include "sim/testing/calls.h"
 
 namespace pando::sim {
@@ -31,6 +33,14 @@ cli::Survey::Answer AnswerOf(const SimServer& server, const model::Reply& reply)
   for (v1::Member& row : *answer.status.mutable_server()->mutable_known_servers())
     row.mutable_addresses()->set_client(row.addresses().peer());
   return answer;
+}
+
+model::Membership MembersIn(const SimServer::Image& backup) {
+  const auto& records = backup.stored().records;
+  const auto found = records.find(codec::ScalarKey(codec::kMembershipScalar));
+  model::Membership members;
+  if (found != records.end()) CHECK(codec::DecodeMembership(found->second, &members));
+  return members;
 }
 
 template <class Body, class Proto>
@@ -96,7 +106,8 @@ void SimCommand::Plan(const cli::Survey& survey) {
   if (options_.backup) {
     std::vector<std::string> endpoints;
     for (const cli::Survey::Answer& answer : survey.answers) endpoints.push_back(answer.address);
-    const absl::StatusOr<cli::RestorePlan> plan = PlanRestore(survey, endpoints, options_.lost);
+    const absl::StatusOr<cli::RestorePlan> plan =
+        PlanRestore(survey, endpoints, options_.lost, MembersIn(*options_.backup));
     if (!plan.ok()) return End(plan.status());
     steps_.emplace(*plan, /*upload=*/1, /*above=*/0, kCommandTimeout);
   } else {
@@ -123,8 +134,9 @@ void SimCommand::Poll() {
         statuses[answer.id()] = answer.status;
     }
     const cli::SuccessionSteps::Stage before = steps_->stage();
-    std::vector<cli::ServerCall> calls = steps_->Next(statuses);
-    if (steps_->stage() != before) deadline_ = schedule_->now() + kStageTimeMax;
+    std::vector<cli::ServerCall> calls = steps_->Next(statuses, schedule_->now());
+    if (steps_->stage() != before || steps_->waits_for_leases())
+      deadline_ = schedule_->now() + kStageTimeMax;
     SendAll(std::move(calls));
   });
 }

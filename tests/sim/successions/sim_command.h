@@ -47,6 +47,9 @@ class SimCommand : public std::enable_shared_from_this<SimCommand> {
   uint64_t calls() const { return calls_; }
   // Returns the server that was ordered to build a successor, or null.
   const SimServer* first() const { return first_; }
+  bool declares_lost() const { return !options_.lost.empty(); }
+  // Returns null until the command has a plan.
+  const cli::SuccessionSteps* steps() const { return steps_ ? &*steps_ : nullptr; }
   // Returns true once the command has succeeded, or has sent another call after the one that orders
   // a server to build the successor. Until then, the command must have no effect on the other
   // servers.

@@ -10,6 +10,7 @@
 #include "model/machine_version.h"
 #include "sim/testing/calls.h"
 #include "sim/truth.h"
+#include "store/lineage_file.h"
 
 namespace pando::sim {
 namespace {
@@ -27,6 +28,16 @@ constexpr uint64_t kAdviceMax = 4;
 
 base::WallTime FoundingOf(const SimServer& server) {
   return server.replica().machine().StatOf("/").value_or(model::Stat()).ctime;
+}
+
+// Returns the id and the founding of the server's ensemble, and of all that commands have replaced
+// by it.
+std::set<std::pair<model::ClusterId, uint64_t>> LineOf(SimServer* server) {
+  std::set<std::pair<model::ClusterId, uint64_t>> line = {
+      {server->replica().machine().cluster(), static_cast<uint64_t>(FoundingOf(*server).ms)}};
+  const model::Lineage lineage = store::ReadLineage(server->disk()).value();
+  for (const model::Predecessor& one : lineage.predecessors) line.emplace(one.cluster, one.founded);
+  return line;
 }
 
 }  // namespace
@@ -50,15 +61,15 @@ void World::Trace(const std::string& line) const {
     options_.trace(absl::StrCat(schedule_.now().since_start / milliseconds(1), " ms: ", line));
 }
 
-World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
-                                model::ServerId advertised_host) {
+World::Volume* World::NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host,
+                                const std::function<void(SimServerOptions*)>& adjust) {
   Volume* const volume = volumes_.emplace_back(std::make_unique<Volume>()).get();
   SimServerOptions options{.id = model::ServerId(id),
                            .initial = {model::ServerId(1), model::ServerId(2), model::ServerId(3)}};
   options.needs_bootstrap = true;
   if (options_.has_id) options.cluster = kConfiguredId;
   options.network = &network_;
-  options.wall_offset = hosts_.at(id).clock_error;
+  if (hosts_.contains(id)) options.wall_offset = hosts_.at(id).clock_error;
   options.host = host;
   options.advertised_host = advertised_host;
   options.restart_time = milliseconds(50);
@@ -72,6 +83,7 @@ World::Volume* World::NewVolume(uint64_t id, model::ServerId host,
                          event));
     };
   }
+  if (adjust) adjust(&options);
   volume->server = std::make_unique<SimServer>(&schedule_, base::Rng(rng_.Next()), options);
   return volume;
 }
@@ -84,6 +96,8 @@ void World::Found() {
   }
   guarded_.clear();
   acknowledged_.clear();
+  acknowledged_revision_max_ = {};
+  handovers_.clear();
   foreign_ = founders_;
   for (const auto& [id, host] : hosts_) PowerOn(id);
   for (int attempt = 0; attempt < 5 && !AwaitWhole(seconds(1)); ++attempt) {
@@ -102,6 +116,8 @@ void World::RunFor(base::Duration duration) {
   while (schedule_.now() < end) {
     schedule_.RunFor(std::min<base::Duration>(kCheckInterval, end - schedule_.now()));
     CheckUndisturbed();
+    CheckRoles();
+    CheckHandovers();
   }
 }
 
@@ -204,6 +220,68 @@ void World::RemoveMember(uint64_t at, uint64_t id) {
   Ask(at, {.body = io::Administer{io::RemoveMember{model::ServerId(id)}}});
 }
 
+void World::RestoreOnEmptyVolumes(uint64_t joiner) {
+  Trace(absl::StrCat("all hosts get empty volumes, and host ", joiner, " has --join"));
+  for (auto& [path, write] : acknowledged_) write.may_be_destroyed = true;
+  guarded_.clear();
+  std::map<uint64_t, SimServerOptions> usual_flags;
+  for (auto& [id, host] : hosts_) {
+    PowerOff(id);
+    host.volume = NewVolume(id, host.number, {}, [&](SimServerOptions* flags) {
+      usual_flags[id] = *flags;
+      std::erase(flags->initial, model::ServerId(joiner));
+      if (id == joiner) flags->join = std::exchange(flags->initial, {});
+    });
+  }
+  for (const auto& [id, host] : hosts_) PowerOn(id);
+  RunFor(seconds(1));
+  Start({.restores = true});
+  AwaitCommands();
+  if (!AwaitWhole(kSettleTimeMax))
+    FailInvariant("rule 4: the restore has not brought back all votes");
+  for (const auto& [id, flags] : usual_flags) {
+    PowerOff(id);
+    server(id).Configure(flags);
+    PowerOn(id);
+    AwaitWhole(kSettleTimeMax);
+  }
+}
+
+void World::RemoveServerWhileItJoins() {
+  constexpr uint64_t kId = kHosts + 1;
+  Trace("a fourth server joins, and fails at once");
+  SimServer& joiner =
+      *NewVolume(kId, model::ServerId(++last_host_), {}, [this](SimServerOptions* flags) {
+         flags->initial.clear();
+         for (const auto& [id, host] : hosts_) flags->join.push_back(host.number);
+       })->server;
+  const auto is_listed = [this] {
+    return std::ranges::any_of(hosts_, [this](const auto& host) {
+      return server(host.first).replica().raft().membership().Find(model::ServerId(kId)) != nullptr;
+    });
+  };
+  joiner.Start();
+  const base::Instant end = schedule_.now() + kSettleTimeMax;
+  while (!is_listed()) {
+    if (!schedule_.Step(end)) FailInvariant("the fourth server has not been added");
+  }
+  joiner.LosePower();
+  do {
+    RunFor(seconds(1));
+    RemoveMember(1, kId);
+  } while (!AwaitWhole(seconds(1)) || is_listed());
+  removed_.insert(joiner.storage());
+  for (const auto& [id, host] : hosts_) {
+    PowerOff(id);
+    PowerOn(id);
+    AwaitWhole(kSettleTimeMax);
+  }
+  Trace("the fourth server returns");
+  joiner.Start();
+  RunFor(seconds(3));
+  if (joiner.running()) joiner.Kill();
+}
+
 // --- Requests -----------------------------------------------------------------------------------
 
 bool World::Ask(uint64_t id, io::Request request) {
@@ -228,6 +306,7 @@ void World::SendWrite(uint64_t id, const std::shared_ptr<std::optional<bool>>& o
         if (!reply.ok() || FoundingOf(*to) != founded_) return;
         Trace(absl::StrCat("server ", to->id().value(), " acknowledges ", path));
         acknowledged_[path] = {.sent = sent, .cluster = ClusterOf(*to)};
+        acknowledged_revision_max_ = std::max(acknowledged_revision_max_, reply.revision);
       });
 }
 
@@ -242,6 +321,7 @@ void World::KeepWriting() {
   schedule_.After(milliseconds(rng_.Between(20, 600)), [this] {
     const uint64_t id = rng_.Between(1, kHosts);
     if (is_writing_ && Serves(id)) SendWrite(id, std::make_shared<std::optional<bool>>());
+    if (is_writing_ && Serves(id) && options_.has_sessions) sessions_.Visit(&server(id));
     KeepWriting();
   });
 }
@@ -259,8 +339,12 @@ std::shared_ptr<SimCommand> World::Start(Command command) {
                                     }
                                     return servers;
                                   },
-                              .before_call = std::move(command.before_call),
                               .trace = [this](const std::string& line) { Trace(line); }};
+  options.before_call = [this, then = std::move(command.before_call)](SimCommand* running,
+                                                                      uint64_t number) {
+    if (number == 0 && running->steps()->order()) NoteHandover(*running);
+    if (then) then(running, number);
+  };
   if (command.restores) options.backup = backup_;
   for (const auto& [id, host] : hosts_) {
     const bool answers = server(id).running() && host.is_cut_off == command.is_cut_off;
@@ -303,6 +387,61 @@ void World::ConnectClones() {
   Trace("the copies get a route to the hosts");
   isolated_clones_.clear();
   ApplyPartitions();
+}
+
+void World::RehearseBackup(uint64_t dead, bool is_offline) {
+  PowerOff(dead);
+  Trace(absl::StrCat("the operator rehearses the backup, also at the address of host ", dead));
+  const uint64_t borrower = rng_.Chance(700) ? dead : rng_.Between(1, kHosts);
+  std::map<uint64_t, model::ServerId> numbers;
+  for (const auto& [id, host] : hosts_)
+    numbers[id] = id == borrower ? hosts_.at(dead).number : model::ServerId(++last_host_);
+  const auto route = [&](void (Network::*change)(model::ServerId, model::ServerId)) {
+    for (const auto& [id, host] : hosts_) {
+      if (id == dead) continue;
+      for (const auto& [other, number] : numbers) {
+        (network_.*change)(host.number, number);
+        (network_.*change)(number, host.number);
+      }
+    }
+  };
+  route(&Network::Block);
+  std::vector<SimServer*> strangers;
+  for (const auto& [id, number] : numbers) {
+    Volume* const volume = NewVolume(id, number, {}, [&](SimServerOptions* flags) {
+      flags->needs_bootstrap = true;
+      for (const auto& [other, at] : numbers)
+        flags->mistyped[model::ServerId(other)] = AddressOfHost(at);
+    });
+    volume->is_clone = true;
+    strangers.push_back(volume->server.get());
+    if (is_offline) strangers.back()->Restore(backup_, {});
+    strangers.back()->Start();
+  }
+  RunFor(seconds(1));
+  if (!is_offline) {
+    const auto running = [strangers] {
+      std::vector<SimServer*> servers = strangers;
+      std::erase_if(servers, [](const SimServer* one) { return !one->running(); });
+      return servers;
+    };
+    const auto command = SimCommand::Start(&schedule_, {.backup = backup_, .reachable = running});
+    while (!command->result()) RunFor(kCheckInterval);
+  }
+  const auto serves = [](const SimServer* one) {
+    return one->running() && one->gauges().not_serving.empty();
+  };
+  for (const base::Instant end = schedule_.now() + kSettleTimeMax;
+       !std::ranges::all_of(strangers, serves); RunFor(kCheckInterval)) {
+    if (schedule_.now() >= end) FailInvariant("the rehearsal of the backup has failed");
+  }
+  route(&Network::Unblock);
+  RunFor(seconds(5));
+  for (SimServer* const one : strangers) {
+    if (!one->running() || one->gauges().has_stopped_for_rival)
+      FailInvariant("rule 3: the rehearsal of the backup was stopped");
+    one->LosePower();
+  }
 }
 
 // --- The rules ----------------------------------------------------------------------------------
@@ -348,16 +487,69 @@ void World::CheckUndisturbed() {
   guarded_from_ = commands_.size();
 }
 
-void World::CheckOneServes() const {
-  std::set<model::ClusterId> serving;
-  for (const auto& volume : volumes_) {
-    const SimServer& one = *volume->server;
-    if (one.running() && one.gauges().not_serving.empty() && FoundingOf(one) == founded_)
-      serving.insert(ClusterOf(one));
+void World::NoteHandover(const SimCommand& command) {
+  Handover handover{.command = &command, .revision = {}, .ordered = schedule_.now()};
+  if (options_.clock_error_max == base::Duration(0)) handover.revision = acknowledged_revision_max_;
+  const cli::SuccessionSteps& steps = *command.steps();
+  const model::ClusterId replaced(steps.servers().at(steps.order()->server).cluster());
+  const std::shared_ptr<const SessionKeeper::Lease> lease = sessions_.LeaseIn(replaced);
+  for (const auto& [id, answer] : steps.servers()) {
+    const SimServer& one = server(static_cast<uint64_t>(id));
+    if (lease != nullptr && ClusterOf(one) == replaced &&
+        one.replica().machine().FindSession(lease->session) != nullptr) {
+      handover.lease = lease;
+    }
+    const auto applied = static_cast<uint64_t>(answer.status.header().revision());
+    handover.revision = std::max(handover.revision, model::Revision(applied));
   }
-  if (serving.size() > 1) {
-    FailInvariant(absl::StrCat("rule 2: the clusters ", model::ClusterIdText(*serving.begin()),
-                               " and ", model::ClusterIdText(*serving.rbegin()), " both serve"));
+  handovers_.push_back(std::move(handover));
+}
+
+void World::CheckHandovers() {
+  for (const auto& [id, host] : hosts_) {
+    if (handovers_.empty() || !Serves(id)) continue;
+    const machine::Machine& state = server(id).replica().machine();
+    const auto handover =
+        std::ranges::find(handovers_, state.cluster().value(),
+                          [](const auto& one) { return one.command->steps()->successor(); });
+    if (handover == handovers_.end()) continue;
+    if (state.applied() <= handover->revision) {
+      FailInvariant(absl::StrCat("rule 5: the revisions have fallen from ",
+                                 handover->revision.value(), " to ", state.applied().value()));
+    }
+    if (const auto& lease = handover->lease; lease != nullptr && schedule_.now() < lease->until) {
+      if (!handover->command->declares_lost() || lease->renewed < handover->ordered)
+        FailInvariant("rule 6: a successor serves while a client relies on an earlier session");
+    }
+    handovers_.erase(handover);
+  }
+}
+
+void World::CheckRoles() const {
+  for (const auto& [id, host] : hosts_) {
+    if (!server(id).running()) continue;
+    for (const model::Member& member : server(id).replica().raft().membership().members) {
+      const bool votes = member.role == model::Member::Role::kVoter || member.becomes_voter;
+      if (!votes && hosts_.contains(member.id.value()))
+        FailInvariant(absl::StrCat("rule 4: server ", member.id.value(), " has lost its vote"));
+      if (removed_.contains(member.storage))
+        FailInvariant(absl::StrCat("rule 4: the removed server ", member.id.value(), " is back"));
+    }
+  }
+}
+
+void World::CheckOneServes() const {
+  // This has the serving cluster for each ensemble of its line.
+  std::map<std::pair<model::ClusterId, uint64_t>, model::ClusterId> serving;
+  for (const auto& volume : volumes_) {
+    SimServer& one = *volume->server;
+    if (!one.running() || !one.gauges().not_serving.empty()) continue;
+    for (const auto& ensemble : LineOf(&one)) {
+      const model::ClusterId other = serving.emplace(ensemble, ClusterOf(one)).first->second;
+      if (other == ClusterOf(one)) continue;
+      FailInvariant(absl::StrCat("rule 2: the clusters ", model::ClusterIdText(other), " and ",
+                                 model::ClusterIdText(ClusterOf(one)), " both serve"));
+    }
   }
 }
 

@@ -1,5 +1,5 @@
 // A World has three hosts with the servers of one --cluster-id, applications that write to any of
-// them, and an operator who restores and recovers them. It checks the three rules of a succession
+// them, and an operator who restores and recovers them. It checks the rules of a succession
 // (docs/protocols.md) while it runs, and ends the process if one is broken:
 //
 //   1. A server gives up an acknowledged write only for a command that had not ended when the write
@@ -7,13 +7,21 @@
 //   2. Once all servers have reached each other for a while, at most one ensemble of a line serves.
 //      The commands that `pando doctor` names then bring all servers back.
 //   3. From a moment at which all three servers vote in one ensemble, until a command takes effect,
-//      none of them stops or gives up its data. Only the first server of a command is exempt.
+//      none of them stops or gives up its data. Only the first server of a command is exempt. Nor
+//      do they stop an ensemble that merely has their backup.
+//   4. Every member is a voter, or is about to become one, as it was at the founding. A server that
+//      was removed does not become a member again by itself.
+//   5. A successor begins above the revisions of the servers that its command has reached. If the
+//      clocks are right, it begins above those of all earlier writes.
+//   6. A successor does not serve while a client relies on a session that a server of its command
+//      has known, unless servers that the operator has declared lost went on renewing it.
 //
 // Single-threaded. Deterministic: the same seed and calls give the same run.
 #ifndef PANDO_SIM_SUCCESSIONS_WORLD_H_
 #define PANDO_SIM_SUCCESSIONS_WORLD_H_
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -25,6 +33,7 @@
 #include "sim/cluster.h"
 #include "sim/network.h"
 #include "sim/sim_server.h"
+#include "sim/successions/session_keeper.h"
 #include "sim/successions/sim_command.h"
 
 namespace pando::sim {
@@ -37,6 +46,8 @@ class World {
     bool has_id = true;
     // The hosts' clocks differ by up to this much in either direction.
     base::Duration clock_error_max{0};
+    // Clients keep sessions open while the applications write.
+    bool has_sessions = false;
     NetworkFaults network = {};
     TraceLine trace = nullptr;
   };
@@ -75,6 +86,12 @@ class World {
   // The server restarts with its volume at an address that nobody knows.
   void Move(uint64_t id);
   void RemoveMember(uint64_t at, uint64_t id);
+  // All hosts restart on empty volumes, and the operator restores the backup. The host `joiner` has
+  // --join meanwhile, as if it had once been added and promoted.
+  void RestoreOnEmptyVolumes(uint64_t joiner);
+  // A fourth server joins, fails before it has got the membership, and is removed. It returns after
+  // all hosts have restarted. REQUIRES: IsWhole().
+  void RemoveServerWhileItJoins();
 
   // --- Commands ---------------------------------------------------------------------------------
 
@@ -95,6 +112,9 @@ class World {
   // Returns false if that fails. ConnectClones gives all copies a route to the hosts.
   bool Rehearse(uint64_t id, bool restores, bool claims_address);
   void ConnectClones();
+  // Restores the backup on three other servers, by a command or offline. One of them has the
+  // address of the host `dead`, which is off meanwhile. They end after they have met the hosts.
+  void RehearseBackup(uint64_t dead, bool is_offline);
 
   // Ends all faults, and checks the first two rules. Then follows the advice until the ensemble is
   // whole, and returns the number of commands that this has taken.
@@ -120,7 +140,18 @@ class World {
     bool may_be_destroyed = false;
   };
 
-  Volume* NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host);
+  // This is what the successor of a command owes to the ensembles before it. It is noted when the
+  // command orders the successor, and checked when that first serves.
+  struct Handover {
+    const SimCommand* command = nullptr;
+    model::Revision revision;
+    base::Instant ordered;
+    std::shared_ptr<const SessionKeeper::Lease> lease = nullptr;
+  };
+
+  // `adjust` may change the server's flags.
+  Volume* NewVolume(uint64_t id, model::ServerId host, model::ServerId advertised_host,
+                    const std::function<void(SimServerOptions*)>& adjust = nullptr);
   static model::ClusterId ClusterOf(const SimServer& server);
   void ApplyPartitions();
   void SendWrite(uint64_t id, const std::shared_ptr<std::optional<bool>>& outcome);
@@ -131,6 +162,9 @@ class World {
   // Returns true if `write` may be lost, because some command had not ended when it was sent.
   bool IsGivenUp(const Write& write, bool only_effective) const;
   void CheckUndisturbed();
+  void NoteHandover(const SimCommand& command);
+  void CheckHandovers();
+  void CheckRoles() const;
   void CheckOneServes() const;
   void CheckWrites() const;
   // Runs one command that brings the ensemble closer to being whole.
@@ -149,6 +183,9 @@ class World {
   std::set<model::ServerId> isolated_clones_;
   uint64_t last_host_ = 10;
 
+  // The storage ids of the servers that the operator has removed for good.
+  std::set<model::StorageId> removed_;
+
   SimServer::Image backup_;
   // The ctime of the root in the ensemble that was founded last, and in its successors.
   base::WallTime founded_;
@@ -159,6 +196,9 @@ class World {
   bool is_writing_ = false;
   uint64_t writes_sent_ = 0;
   std::map<std::string, Write> acknowledged_;
+  model::Revision acknowledged_revision_max_;
+  SessionKeeper sessions_{&schedule_, base::Rng(rng_.Next())};
+  std::vector<Handover> handovers_;
 
   // The volumes that the third rule protects at present, and the cluster id of their ensemble. The
   // commands from the index `guarded_from_` on were started after this protection began.

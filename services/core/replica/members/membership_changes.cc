@@ -13,6 +13,7 @@
 #include "codec/membership.h"
 #include "model/config_text.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "model/mutant.h"
 #include "replica/members/upgrade_hold.h"
 
@@ -236,6 +237,10 @@ Error MembershipChanges::CheckConfig(const Origin& origin) const {
 void MembershipChanges::Propose(Origin origin, model::Membership next) {
   if (Error error = CheckConfig(origin); !error.ok()) return Reply(origin, std::move(error));
   ApplyUpgradeHold(ctx_, &next);
+  if (ctx_.state.version() >= model::kRetiredStoragesVersion &&
+      !Is(model::Mutant::kRemovalForgotten)) {
+    Retired::Append(ctx_.raft.membership(), next, &next.retired);
+  }
   const absl::StatusOr<model::Revision> index =
       ctx_.raft.Propose(ctx_.now(), model::EntryKind::kMembership, codec::EncodeMembership(next));
   if (index.ok()) {
@@ -295,7 +300,9 @@ void MembershipChanges::FollowAnnouncements() {
     if (!is_self && hello == nullptr) continue;
     model::Member described = WithAnnouncement(member, is_self ? peers_.Self() : hello->self);
     if (!is_self) described.storage = hello->storage;
-    if (!is_self && !member.storage && hello->wants_vote) {
+    // --join-as counts only for a member that has never announced itself, which has no versions.
+    // The members of a successor have no storage ids either, but keep their roles.
+    if (!is_self && !member.storage && member.version_max == 0 && hello->wants_vote) {
       described.becomes_voter = CheckVoterLimit(member).ok();
     }
     member = std::move(described);

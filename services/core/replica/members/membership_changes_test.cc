@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "codec/command.h"
 #include "gtest/gtest.h"
+#include "model/machine_version.h"
 #include "replica/testing/part_fixture.h"
 
 namespace pando::replica {
@@ -70,6 +72,39 @@ TEST_F(MembershipChangesTest, ListingGoesIfTheMemberComesBackElsewhere) {
   changes_.FollowAnnouncements();
   EXPECT_TRUE(Learner().listing.empty());
   EXPECT_EQ(Learner().peer_address, "host2:7401");
+}
+
+TEST_F(MembershipChangesTest, RemovalIsLoggedOnlyInAVersionThatAllServersRead) {
+  Ask(io::AddMember{MemberOf(3)});
+  CommitChange();
+  const auto remove_in = [this](uint32_t version, uint64_t id) {
+    const model::Command raise{.body = model::SetMachineVersion{version}};
+    ASSERT_TRUE(
+        ctx_->raft.Propose(ctx_->now(), model::EntryKind::kCommand, codec::EncodeCommand(raise))
+            .ok());
+    Commit();
+    Ask(io::RemoveMember{model::ServerId(id)});
+    CommitChange();
+  };
+  remove_in(model::kRetiredStoragesVersion - 1, 2);
+  remove_in(model::kRetiredStoragesVersion, 3);
+  EXPECT_TRUE(peers_.WasRemoved(MemberOf(2)));
+  const PeerDirectory restarted(*ctx_, {});
+  EXPECT_FALSE(restarted.WasRemoved(MemberOf(2)));
+  EXPECT_TRUE(restarted.WasRemoved(MemberOf(3)));
+}
+
+TEST_F(MembershipChangesTest, LearnerOfASuccessorGetsNoVoteFromItsFlags) {
+  model::Member learner = MemberOf(3);
+  learner.storage = {};
+  Ask(io::AddMember{learner});
+  CommitChange();
+  io::PeerHello hello = HelloOf(3);
+  hello.joins = hello.wants_vote = true;
+  peers_.OnOpened({io::ChannelId(1), hello});
+  changes_.FollowAnnouncements();
+  EXPECT_EQ(ctx_->raft.membership().Find(learner.id)->storage, hello.storage);
+  EXPECT_FALSE(ctx_->raft.membership().Find(learner.id)->becomes_voter);
 }
 
 TEST_F(MembershipChangesTest, RemovedServerGetsItsReplyBeforeItIsRefused) {

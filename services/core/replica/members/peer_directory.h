@@ -98,7 +98,8 @@ class PeerDirectory {
   std::vector<model::Member> Joiners() const;
   // Returns true if the server was removed, and so must not be added just because it asks.
   bool WasRemoved(const model::Member& server) const {
-    return retired_.Has(server.storage) && !IsInvited(server.id);
+    const bool is_logged = std::ranges::count(ctx_.raft.membership().retired, server.storage) != 0;
+    return (is_logged || retired_.Has(server.storage)) && !IsInvited(server.id);
   }
   // For a leader: if a server with this id connects within the next few seconds, it may join.
   void Invite(model::ServerId id);

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "replica/sessions/longest_lease.h"
+
 namespace pando::replica {
 namespace {
 
@@ -140,7 +142,8 @@ model::EnsembleStatus::Server Reports::OwnState() const {
           .restore_error = ctx_.succession_error,
           .has_unfinished_successor = *ctx_.is_unfinished,
           .stopped_for = ctx_.lineage->stopped_for,
-          .of_other_founding = {ctx_.founded_again->begin(), ctx_.founded_again->end()}};
+          .of_other_founding = {ctx_.founded_again->begin(), ctx_.founded_again->end()},
+          .longest_lease_ms = LongestLeaseMs(ctx_)};
 }
 
 model::Reply Reports::Status() const {

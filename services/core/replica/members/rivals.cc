@@ -51,7 +51,7 @@ bool Rivals::Meet(const Summary& other) {
   const std::string cluster = "cluster " + model::ClusterIdText(other->lineage.cluster);
   switch (JudgeRival(*own, OwnFacts(), *other)) {
     case lifecycle::Rivalry::kUnrelated:
-      return false;
+      return model::AreRelated(own->lineage.cluster, other->lineage.cluster);
     case lifecycle::Rivalry::kGoOn:
       break;
     case lifecycle::Rivalry::kExposeCopy:
@@ -152,7 +152,7 @@ std::vector<model::Predecessor> Rivals::PredecessorsOfSuccessor() {
   const model::LogPosition end{ctx_.raft.last_term(), ctx_.LastKnown()};
   model::Predecessor replaced{.cluster = own->lineage.cluster,
                               .founded = own->founded,
-                              .members = ctx_.raft.membership(),
+                              .members = {ctx_.raft.membership().members},
                               .given_up = end,
                               .source = ctx_.options.storage,
                               .source_start = ctx_.options.start,

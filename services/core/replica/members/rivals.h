@@ -43,8 +43,8 @@ class Rivals {
   const Summary& SummaryFor(model::ClusterId cluster);
 
   // Judges `other`, the ensemble of another server, and restarts this server if it must stop or
-  // yield. Returns true if `other` is of the same line as this server's ensemble. `other` may be
-  // null.
+  // yield. Returns true if `other` is of the same line as this server's ensemble, or has a related
+  // id. `other` may be null.
   bool Meet(const Summary& other);
   // If this server lacks the list of predecessors, copies it from a connected server of the same
   // ensemble.

@@ -10,6 +10,7 @@
 #include "model/lineage.h"
 #include "model/mutant.h"
 #include "replica/members/upgrade_hold.h"
+#include "replica/sessions/longest_lease.h"
 
 namespace pando::replica {
 namespace {
@@ -48,7 +49,9 @@ void Successions::Restore(const io::Restore& restore, const Responder& responder
 void Successions::Finish(const io::FinishSuccessor& finish, const Responder& responder) {
   if (finish.successor != ctx_.state.cluster())
     return Refuse("this server does not have the data of that successor", responder);
-  if (unfinished_) {
+  if (finish.postpones) {
+    postponed_at_ = ctx_.now();
+  } else if (unfinished_) {
     if (const absl::Status stored = FinishSuccessor(finish); !stored.ok())
       return Refuse(absl::StrCat("cannot finish the successor: ", stored.message()), responder);
   }
@@ -107,7 +110,7 @@ base::Instant Successions::next_deadline() const {
   const bool needs_state = std::holds_alternative<model::Succession>(cause_);
   if (ctx_.shutting_down() || (needs_state && ctx_.state.on_worker())) return base::kNever;
   if (!unfinished_) return due_;
-  return ctx_.started + std::chrono::milliseconds(unfinished_->finish_within_ms);
+  return postponed_at_ + std::chrono::milliseconds(unfinished_->finish_within_ms);
 }
 
 void Successions::Tick() {
@@ -124,6 +127,7 @@ void Successions::Tick() {
     succession->above = std::max(succession->above, ctx_.LastKnown());
     succession->term = ctx_.raft.term();
     succession->predecessors = peers_.rivals().PredecessorsOfSuccessor();
+    succession->longest_lease_ms = LongestLeaseMs(ctx_);
   }
   ctx_.Restart(cause_);
 }
@@ -152,7 +156,10 @@ model::Succession Successions::Plan(const std::vector<model::Member>& additional
                          .random = ctx_.rng.Next()};
   std::vector<model::Member>& members = plan.members.members;
   for (const model::Member& one : additional_members) {
-    if (std::ranges::count(members, one.id, &model::Member::id) == 0) members.push_back(one);
+    if (std::ranges::count(members, one.id, &model::Member::id) != 0) continue;
+    members.push_back(one);
+    if (Is(model::Mutant::kRolesFromFlags))
+      members.back().becomes_voter = ctx_.options.initial_membership.Find(one.id) != nullptr;
   }
   std::erase_if(members, [this](const auto& member) { return member.id == ctx_.options.id; });
   for (model::Member& member : members) {

@@ -58,6 +58,8 @@ class Successions {
   PeerDirectory& peers_;
   // This is set while this server waits for a command to finish the successor that it has built.
   std::optional<model::Succession> unfinished_;
+  // The time that the command has to finish the successor counts from here.
+  base::Instant postponed_at_ = ctx_.started;
   model::RestartCause cause_;
   base::Instant due_ = base::kNever;
 };

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "absl/strings/str_cat.h"
+#include "codec/command.h"
 #include "codec/membership.h"
 #include "gtest/gtest.h"
 #include "replica/context.h"
@@ -140,9 +141,14 @@ class PartTest : public testing::Test {
   void Apply(const model::Entry& entry) {
     machine::Machine& machine = ctx_->state.machine();
     model::Membership membership;
+    model::Command command;
     if (entry.kind == model::EntryKind::kMembership &&
         codec::DecodeMembership(entry.payload, &membership)) {
       machine.ApplyMembership(entry.index, membership);
+    } else if (entry.kind == model::EntryKind::kCommand &&
+               codec::DecodeCommand(entry.payload, &command) &&
+               std::holds_alternative<model::SetMachineVersion>(command.body)) {
+      machine.Apply(entry.index, command);
     } else {
       machine.ApplyNoop(entry.index);
     }

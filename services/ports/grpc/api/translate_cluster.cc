@@ -98,6 +98,7 @@ void WriteServerState(const model::EnsembleStatus::Server& in, v1::ServerState* 
   out->set_has_unfinished_successor(in.has_unfinished_successor);
   out->set_rival_cluster_id(in.stopped_for.value());
   for (const model::ServerId id : in.of_other_founding) out->add_other_founding_ids(Number(id));
+  out->set_longest_lease_ms(in.longest_lease_ms);
 }
 
 }  // namespace
@@ -162,6 +163,7 @@ model::Error FromProto(const v1::FinishSuccessorRequest& in, io::FinishSuccessor
   *out = {.successor = model::ClusterId(in.successor_id()),
           .last_log = {model::Term(static_cast<uint64_t>(in.last_log_term())),
                        model::Revision(static_cast<uint64_t>(in.last_log_revision()))}};
+  out->postpones = in.postpone();
   for (const uint64_t storage : in.replaced_storage_ids()) out->replaced.emplace_back(storage);
   return {};
 }
