@@ -511,6 +511,11 @@ pub struct ServerState {
     /// last called.
     #[prost(int64, repeated, tag = "15")]
     pub other_founding_ids: ::prost::alloc::vec::Vec<i64>,
+    /// How long a client may still rely on a session that this server knows, after the ensemble has
+    /// lost its majority. With an unfinished successor, this is about the data that it replaces.
+    /// 0: the server knows no session.
+    #[prost(int64, tag = "16")]
+    pub longest_lease_ms: i64,
 }
 /// What an ensemble that began with ZooKeeper's data remembers of that.
 #[non_exhaustive]
@@ -904,6 +909,10 @@ pub struct FinishSuccessorRequest {
     /// them runs on a copy, and does not set it aside by itself.
     #[prost(fixed64, repeated, tag = "5")]
     pub replaced_storage_ids: ::prost::alloc::vec::Vec<u64>,
+    /// Does not finish the successor, but starts its `finish_within_ms` again. A caller sends this
+    /// while it waits for ServerState.longest_lease_ms to pass.
+    #[prost(bool, tag = "6")]
+    pub postpone: bool,
 }
 /// Confirms that the successor is finished.
 #[non_exhaustive]
@@ -4611,17 +4620,21 @@ pub struct SessionDetails {
     pub ephemerals_count: i64,
 }
 /// Request for one page of sessions.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListSessionsRequest {
     /// Identifies the caller and sets what the read must see.
     #[prost(message, optional, tag = "1")]
     pub header: ::core::option::Option<RequestHeader>,
-    /// Maximum number of sessions. 0: 1,000, which is the most.
+    /// Maximum number of sessions. 0: as many as fit one response.
     #[prost(int32, tag = "2")]
     pub page_size: i32,
-    /// The last session of the previous page. 0: the first page.
+    /// Begins a new list after this session. 0: at the first one. Ignored if there is a page_token.
     #[prost(int64, tag = "3")]
     pub after_session_id: i64,
+    /// The next_page_token of the previous page. All pages then have the sessions that were open at
+    /// the first page's revision. The call fails with COMPACTED if one of those to come has ended.
+    #[prost(bytes = "vec", tag = "4")]
+    pub page_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// One page of sessions.
 #[non_exhaustive]
@@ -4636,6 +4649,9 @@ pub struct ListSessionsResponse {
     /// Another page follows.
     #[prost(bool, tag = "3")]
     pub has_more: bool,
+    /// The page_token of the next page. Empty on the last page.
+    #[prost(bytes = "vec", tag = "4")]
+    pub next_page_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// Request for one session.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
@@ -5197,6 +5213,10 @@ pub struct ListNamespacesRequest {
     /// The page starts after this path. Empty: the first page.
     #[prost(string, tag = "3")]
     pub after: ::prost::alloc::string::String,
+    /// The next_page_token of the page that ends at `after`. All pages then have the namespaces of the
+    /// first page's revision. The call fails with COMPACTED if those after that path have changed.
+    #[prost(bytes = "vec", tag = "4")]
+    pub page_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// One page of namespaces.
 #[non_exhaustive]
@@ -5211,6 +5231,9 @@ pub struct ListNamespacesResponse {
     /// Another page follows after the last path.
     #[prost(bool, tag = "3")]
     pub has_more: bool,
+    /// The page_token of the next page. Empty on the last page.
+    #[prost(bytes = "vec", tag = "4")]
+    pub next_page_token: ::prost::alloc::vec::Vec<u8>,
 }
 /// Request to give an identity a role.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]

@@ -530,8 +530,12 @@ type ServerState struct {
 	// Ids of the members in whose place a server of another founding with the same cluster id has
 	// last called.
 	OtherFoundingIds []int64 `protobuf:"varint,15,rep,packed,name=other_founding_ids,json=otherFoundingIds,proto3" json:"other_founding_ids,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// How long a client may still rely on a session that this server knows, after the ensemble has
+	// lost its majority. With an unfinished successor, this is about the data that it replaces.
+	// 0: the server knows no session.
+	LongestLeaseMs int64 `protobuf:"varint,16,opt,name=longest_lease_ms,json=longestLeaseMs,proto3" json:"longest_lease_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ServerState) Reset() {
@@ -667,6 +671,13 @@ func (x *ServerState) GetOtherFoundingIds() []int64 {
 		return x.OtherFoundingIds
 	}
 	return nil
+}
+
+func (x *ServerState) GetLongestLeaseMs() int64 {
+	if x != nil {
+		return x.LongestLeaseMs
+	}
+	return 0
 }
 
 // What an ensemble that began with ZooKeeper's data remembers of that.
@@ -2486,8 +2497,11 @@ type FinishSuccessorRequest struct {
 	// The data directories that the caller has seen set aside. A server that comes back with one of
 	// them runs on a copy, and does not set it aside by itself.
 	ReplacedStorageIds []uint64 `protobuf:"fixed64,5,rep,packed,name=replaced_storage_ids,json=replacedStorageIds,proto3" json:"replaced_storage_ids,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Does not finish the successor, but starts its `finish_within_ms` again. A caller sends this
+	// while it waits for ServerState.longest_lease_ms to pass.
+	Postpone      bool `protobuf:"varint,6,opt,name=postpone,proto3" json:"postpone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *FinishSuccessorRequest) Reset() {
@@ -2553,6 +2567,13 @@ func (x *FinishSuccessorRequest) GetReplacedStorageIds() []uint64 {
 		return x.ReplacedStorageIds
 	}
 	return nil
+}
+
+func (x *FinishSuccessorRequest) GetPostpone() bool {
+	if x != nil {
+		return x.Postpone
+	}
+	return false
 }
 
 // Confirms that the successor is finished.
@@ -3165,7 +3186,7 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x0frejoined_ago_ms\x18\f \x01(\x03R\rrejoinedAgoMs\x12\x1d\n" +
 	"\n" +
 	"tree_bytes\x18\r \x01(\x03R\ttreeBytes\x12$\n" +
-	"\x0etree_bytes_max\x18\x0e \x01(\x03R\ftreeBytesMax\"\xc6\x04\n" +
+	"\x0etree_bytes_max\x18\x0e \x01(\x03R\ftreeBytesMax\"\xf0\x04\n" +
 	"\vServerState\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x03R\x02id\x12\x1d\n" +
 	"\n" +
@@ -3184,7 +3205,8 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\rrestore_error\x18\f \x01(\tR\frestoreError\x128\n" +
 	"\x18has_unfinished_successor\x18\r \x01(\bR\x16hasUnfinishedSuccessor\x12(\n" +
 	"\x10rival_cluster_id\x18\x0e \x01(\x06R\x0erivalClusterId\x12,\n" +
-	"\x12other_founding_ids\x18\x0f \x03(\x03R\x10otherFoundingIds\"u\n" +
+	"\x12other_founding_ids\x18\x0f \x03(\x03R\x10otherFoundingIds\x12(\n" +
+	"\x10longest_lease_ms\x18\x10 \x01(\x03R\x0elongestLeaseMs\"u\n" +
 	"\rZooKeeperMove\x12\x1b\n" +
 	"\tlast_zxid\x18\x01 \x01(\x03R\blastZxid\x12\x1e\n" +
 	"\n" +
@@ -3297,13 +3319,14 @@ const file_pando_v1_cluster_proto_rawDesc = "" +
 	"\x0eabove_revision\x18\x05 \x01(\x03R\raboveRevision\x12(\n" +
 	"\x10finish_within_ms\x18\x06 \x01(\x03R\x0efinishWithinMs\"C\n" +
 	"\x0fRestoreResponse\x120\n" +
-	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xee\x01\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x8a\x02\n" +
 	"\x16FinishSuccessorRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12!\n" +
 	"\fsuccessor_id\x18\x02 \x01(\x06R\vsuccessorId\x12\"\n" +
 	"\rlast_log_term\x18\x03 \x01(\x03R\vlastLogTerm\x12*\n" +
 	"\x11last_log_revision\x18\x04 \x01(\x03R\x0flastLogRevision\x120\n" +
-	"\x14replaced_storage_ids\x18\x05 \x03(\x06R\x12replacedStorageIds\"K\n" +
+	"\x14replaced_storage_ids\x18\x05 \x03(\x06R\x12replacedStorageIds\x12\x1a\n" +
+	"\bpostpone\x18\x06 \x01(\bR\bpostpone\"K\n" +
 	"\x17FinishSuccessorResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\xb7\x01\n" +
 	"\x16FollowSuccessorRequest\x12/\n" +

@@ -211,12 +211,15 @@ type ListSessionsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Identifies the caller and sets what the read must see.
 	Header *RequestHeader `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"`
-	// Maximum number of sessions. 0: 1,000, which is the most.
+	// Maximum number of sessions. 0: as many as fit one response.
 	PageSize int32 `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	// The last session of the previous page. 0: the first page.
+	// Begins a new list after this session. 0: at the first one. Ignored if there is a page_token.
 	AfterSessionId int64 `protobuf:"varint,3,opt,name=after_session_id,json=afterSessionId,proto3" json:"after_session_id,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The next_page_token of the previous page. All pages then have the sessions that were open at
+	// the first page's revision. The call fails with COMPACTED if one of those to come has ended.
+	PageToken     []byte `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ListSessionsRequest) Reset() {
@@ -270,6 +273,13 @@ func (x *ListSessionsRequest) GetAfterSessionId() int64 {
 	return 0
 }
 
+func (x *ListSessionsRequest) GetPageToken() []byte {
+	if x != nil {
+		return x.PageToken
+	}
+	return nil
+}
+
 // One page of sessions.
 type ListSessionsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -278,7 +288,9 @@ type ListSessionsResponse struct {
 	// In order of id, read as an unsigned number.
 	Sessions []*SessionDetails `protobuf:"bytes,2,rep,name=sessions,proto3" json:"sessions,omitempty"`
 	// Another page follows.
-	HasMore       bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	HasMore bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	// The page_token of the next page. Empty on the last page.
+	NextPageToken []byte `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -332,6 +344,13 @@ func (x *ListSessionsResponse) GetHasMore() bool {
 		return x.HasMore
 	}
 	return false
+}
+
+func (x *ListSessionsResponse) GetNextPageToken() []byte {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return nil
 }
 
 // Request for one session.
@@ -1045,15 +1064,18 @@ const file_pando_v1_inspection_proto_rawDesc = "" +
 	"namespaces\x18\t \x03(\tR\n" +
 	"namespaces\x12)\n" +
 	"\x10ephemerals_count\x18\n" +
-	" \x01(\x03R\x0fephemeralsCount\"\x8d\x01\n" +
+	" \x01(\x03R\x0fephemeralsCount\"\xac\x01\n" +
 	"\x13ListSessionsRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12(\n" +
-	"\x10after_session_id\x18\x03 \x01(\x03R\x0eafterSessionId\"\x99\x01\n" +
+	"\x10after_session_id\x18\x03 \x01(\x03R\x0eafterSessionId\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\fR\tpageToken\"\xc1\x01\n" +
 	"\x14ListSessionsResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x124\n" +
 	"\bsessions\x18\x02 \x03(\v2\x18.pando.v1.SessionDetailsR\bsessions\x12\x19\n" +
-	"\bhas_more\x18\x03 \x01(\bR\ahasMore\"c\n" +
+	"\bhas_more\x18\x03 \x01(\bR\ahasMore\x12&\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\fR\rnextPageToken\"c\n" +
 	"\x11GetSessionRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x1d\n" +
 	"\n" +

@@ -720,7 +720,10 @@ type ListNamespacesRequest struct {
 	// If not empty, only the namespace with this top node.
 	Path string `protobuf:"bytes,2,opt,name=path,proto3" json:"path,omitempty"`
 	// The page starts after this path. Empty: the first page.
-	After         string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	After string `protobuf:"bytes,3,opt,name=after,proto3" json:"after,omitempty"`
+	// The next_page_token of the page that ends at `after`. All pages then have the namespaces of the
+	// first page's revision. The call fails with COMPACTED if those after that path have changed.
+	PageToken     []byte `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -776,6 +779,13 @@ func (x *ListNamespacesRequest) GetAfter() string {
 	return ""
 }
 
+func (x *ListNamespacesRequest) GetPageToken() []byte {
+	if x != nil {
+		return x.PageToken
+	}
+	return nil
+}
+
 // One page of namespaces.
 type ListNamespacesResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -784,7 +794,9 @@ type ListNamespacesResponse struct {
 	// In order of path.
 	Namespaces []*Namespace `protobuf:"bytes,2,rep,name=namespaces,proto3" json:"namespaces,omitempty"`
 	// Another page follows after the last path.
-	HasMore       bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	HasMore bool `protobuf:"varint,3,opt,name=has_more,json=hasMore,proto3" json:"has_more,omitempty"`
+	// The page_token of the next page. Empty on the last page.
+	NextPageToken []byte `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -838,6 +850,13 @@ func (x *ListNamespacesResponse) GetHasMore() bool {
 		return x.HasMore
 	}
 	return false
+}
+
+func (x *ListNamespacesResponse) GetNextPageToken() []byte {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return nil
 }
 
 // Request to give an identity a role.
@@ -1217,17 +1236,20 @@ const file_pando_v1_namespace_proto_rawDesc = "" +
 	"\n" +
 	"keep_nodes\x18\x03 \x01(\bR\tkeepNodes\"K\n" +
 	"\x17DeleteNamespaceResponse\x120\n" +
-	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"r\n" +
+	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\"\x91\x01\n" +
 	"\x15ListNamespacesRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x12\x14\n" +
-	"\x05after\x18\x03 \x01(\tR\x05after\"\x9a\x01\n" +
+	"\x05after\x18\x03 \x01(\tR\x05after\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x04 \x01(\fR\tpageToken\"\xc2\x01\n" +
 	"\x16ListNamespacesResponse\x120\n" +
 	"\x06header\x18\x01 \x01(\v2\x18.pando.v1.ResponseHeaderR\x06header\x123\n" +
 	"\n" +
 	"namespaces\x18\x02 \x03(\v2\x13.pando.v1.NamespaceR\n" +
 	"namespaces\x12\x19\n" +
-	"\bhas_more\x18\x03 \x01(\bR\ahasMore\"\x86\x01\n" +
+	"\bhas_more\x18\x03 \x01(\bR\ahasMore\x12&\n" +
+	"\x0fnext_page_token\x18\x04 \x01(\fR\rnextPageToken\"\x86\x01\n" +
 	"\fGrantRequest\x12/\n" +
 	"\x06header\x18\x01 \x01(\v2\x17.pando.v1.RequestHeaderR\x06header\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x121\n" +
