@@ -90,7 +90,7 @@ class LostMajority(RecoveryCase):
         self.refuses(first, "name all servers in --endpoints", "--yes")
         self.refuses(ensemble, "even if they were acknowledged")
 
-        done = self.recover(ensemble, PATIENT)
+        done = self.recover(ensemble, PATIENT, "--clients-stopped")
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assert_whole(ensemble)
         self.assertEqual(json.loads(done.stdout)["cluster_id"], ensemble.status()["cluster_id"])

@@ -16,7 +16,7 @@ class Administrators(HostsCase):
         self.found(1)
         self.pando("add-app", "shop")
         for name in "ann", "bob":
-            self.assertNotIn("install", self.pando("add-admin", name))
+            self.assertNotIn("restarted", self.pando("add-admin", name))
         self.assertNotIn("auth =", self.profile("ann"))
         self.using("admins/ann", "create", "/shop/closed-to-others")
         self.using("admins/ann", "session", "ls")
@@ -58,7 +58,6 @@ class Administrators(HostsCase):
         self.assertIn("pando install", self.pando("add-admin", "ann"))
         self.using("admins/ann", "session", "ls", status=REFUSED)
         self.pando("add-app", "old", "--password")
-        host.stop()
         self.install()
         self.using("admins/ann", "session", "ls")
 
