@@ -172,6 +172,13 @@ def write_kinds_of_version_15(server, top):
     server.pando("create", f"{top}/worker", f"{caller.session} {caller.token.hex()}")
 
 
+def write_kinds_of_version_17(server):
+    """Leaves the storage id of a removed learner in the membership."""
+    api.Caller(server.ports[0], user=contents.SUPERUSER).ask(
+        "ClusterService/AddMember", id=77, storage_id=77, addresses={"peer": "127.0.0.1:17477"})
+    contents.pando(server, "member", "rm", 77)
+
+
 def describe(server, folder, owners):
     """`owners` is {the top of a call of write_every_kind: its session}, the oldest first."""
     last = f"{list(owners)[-1]}/members/a"
@@ -201,6 +208,7 @@ def store(top, name, count):
         write_kinds_of_version_13(servers[0], "/app/old")
         write_kinds_of_version_14(servers[0], "/app/old")
         write_kinds_of_version_15(servers[0], "/app/old")
+        write_kinds_of_version_17(servers[0])
         for server in servers:
             harness.wait_until(lambda at=server.data_dir: list(at.glob("snapshots/*.snapshot")),
                                "a snapshot")
