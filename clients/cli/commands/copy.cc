@@ -12,6 +12,7 @@
 #include "cli/commands/subtree_path.h"
 #include "cli/commands/take_back.h"
 #include "cli/copy/consent.h"
+#include "cli/copy/past_acls.h"
 #include "cli/copy/protection.h"
 #include "cli/copy/report.h"
 #include "cli/copy/take_back.h"
@@ -148,8 +149,10 @@ absl::Status RunCp(const Globals& globals, const CpArguments& arguments) {
   if (!arguments.moment.backup.empty()) PANDO_RETURN_IF_ERROR(AddPresentNamespaces(&target, &tree));
   CopyPlan plan;
   PANDO_RETURN_IF_ERROR(PlanCopy(&target, std::move(tree), *top, arguments.copy, &plan));
-  if (!arguments.moment.is_present() && !arguments.copy.no_acls)
-    PANDO_RETURN_IF_ERROR(base::Annotate(JudgePastAcls(&source, read.depth_max, &plan), "SOURCE"));
+  if (!arguments.moment.is_present()) {
+    PANDO_RETURN_IF_ERROR(
+        base::Annotate(JudgePastAcls(&source, plan.source.revision, &plan), "SOURCE"));
+  }
   Globals of_target = globals;
   if (!to->endpoints.empty()) of_target.typed = {OptionsToReach(target.options())};
   PANDO_RETURN_IF_ERROR(ShowOrApply(of_target, &target, &plan));

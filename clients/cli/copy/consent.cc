@@ -6,9 +6,6 @@
 
 #include "absl/strings/str_cat.h"
 #include "absl/strings/str_join.h"
-#include "acl/permission.h"
-#include "base/status.h"
-#include "cli/subtree/sorted_tree.h"
 #include "model/path.h"
 
 namespace pando::cli {
@@ -22,45 +19,7 @@ absl::Status NothingWasWritten(const std::string& why) {
   return absl::FailedPreconditionError("nothing was written, because " + why);
 }
 
-bool HasLostReaders(const subtree::Node& past, const subtree::Node& present) {
-  if (past.unreadable) return false;
-  if (present.unreadable) return true;
-  return subtree::AclsDiffer(past.acl, present.acl) &&
-         std::ranges::any_of(past.acl, [&](const model::AclEntry& entry) {
-           return (entry.permissions & ~acl::Granted(present.acl, {entry.identity}) &
-                   model::kRead) != 0;
-         });
-}
-
 }  // namespace
-
-absl::Status JudgePastAcls(Connection* source, int depth_max, CopyPlan* plan) {
-  const std::string& top = plan->source.top;
-  subtree::SortedTree present;
-  const absl::Status read = subtree::ReadTree(
-      source, top,
-      {.with_acl = true, .depth_max = depth_max, .with_unreadable = true, .may_be_missing = true},
-      &present);
-  std::string closed;
-  if (read.ok()) {
-    PANDO_RETURN_IF_ERROR(subtree::ForEachPair(
-        &plan->source, &present, [&](const subtree::Node* then, const subtree::Node* now) {
-          if (closed.empty() && then != nullptr && now != nullptr && HasLostReaders(*then, *now))
-            closed = subtree::AbsolutePath(top, now->path);
-          return absl::OkStatus();
-        }));
-  } else if (source->refusal().reason == "PERMISSION_DENIED") {
-    closed = top;
-  } else {
-    return read;
-  }
-  if (closed.empty()) return absl::OkStatus();
-  plan->warnings.push_back(absl::StrCat("the copy has the ACLs of that time, but ", closed,
-                                        " has fewer readers now; with --no-acls, the copy inherits "
-                                        "the ACL of its new parent"));
-  plan->concerns.emplace_back(Risk::kSurprise, "it opens what has been closed since");
-  return absl::OkStatus();
-}
 
 void JudgeAccess(CopyPlan* plan) {
   if (plan->counts.opened > 0) {

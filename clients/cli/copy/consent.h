@@ -6,16 +6,12 @@
 #include <string>
 
 #include "absl/status/status.h"
-#include "cli/connection/connection.h"
 #include "cli/copy/plan.h"
 
 namespace pando::cli {
 
 // Adds the concerns about wider access. REQUIRES: the plan has its writes.
 void JudgeAccess(CopyPlan* plan);
-// The plan's source is an earlier state of a subtree at `source`, and has the ACLs of that time.
-// This adds a concern if one of those lets more clients read than the node's present ACL does.
-absl::Status JudgePastAcls(Connection* source, int depth_max, CopyPlan* plan);
 // Adds a concern if the plan's source is a dump that was made under another root than `root`.
 // `has_path` is true if the user has given the target path.
 void JudgeRoot(const std::string& root, bool has_path, CopyPlan* plan);

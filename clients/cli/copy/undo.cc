@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cli/connection/cluster_id.h"
 #include "cli/copy/copy.h"
+#include "cli/copy/past_acls.h"
 #include "cli/copy/quota_plan.h"
 #include "cli/copy/take_back.h"
 #include "cli/output/output.h"
@@ -53,6 +54,7 @@ absl::Status PlanToBringBack(Connection* connection, const subtree::PastDeletion
                                                   deletion, SourceReadOptions(plan->options),
                                                   &plan->source, &gaps));
   PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
+  PANDO_RETURN_IF_ERROR(JudgePastAcls(connection, deletion.after, plan));
   for (const auto& [parent, children] : gaps) {
     PANDO_RETURN_IF_ERROR(
         AddGap(parent, children,
@@ -77,7 +79,8 @@ absl::Status PlanToReset(Connection* connection, const subtree::Moment& moment, 
   if (moment.backup.empty())
     PANDO_RETURN_IF_ERROR(subtree::FindRemovedNamespace(connection, &plan->source));
   NoteTime(moment, plan);
-  return CompareWithTarget(connection, plan);
+  PANDO_RETURN_IF_ERROR(CompareWithTarget(connection, plan));
+  return JudgePastAcls(connection, plan->source.revision, plan);
 }
 
 // Returns a line for each change that the user may mean, with the command that takes it back. At

@@ -87,6 +87,28 @@ class CopiesOfNamespaces(SubtreeCase):
             self.out("cp", "-r", source, copy, *moment, "--force", *ANN)
             self.assertEqual(self.out("get", f"{copy}/key").strip(), "secret")
 
+    def test_a_deleted_node_does_not_come_back_open_after_it_was_closed(self):
+        source, file = f"{self.top}/closed-and-gone", self.folder / "backup"
+        for name in "before", "after":
+            self.out("create", "-p", f"{source}/{name}", "secret")
+        revision = self.revision()
+        self.out("snapshot", "save", file, *ROOT)
+        self.out("rm", f"{source}/before")
+        self.out("acl", "set", f"{source}/after", "auth::cdrwa", *ANN)
+        self.out("rm", f"{source}/after")
+        moments = ("--backup", file), ("--revision", revision)
+        for moment in moments:
+            self.fails(REFUSED, "closed since", "cp", f"{source}/after", self.copy, *moment, *ANN)
+        self.out("acl", "set", source, "auth::cdrwa", *ANN)
+        for moment in moments:
+            self.fails(REFUSED, "closed since", "cp", f"{source}/before", self.copy, *moment, *ANN)
+        self.fails(REFUSED, "closed since", "undo", f"{source}/before", "--yes", *ANN)
+        self.out("undo", f"{source}/after", "--yes", *ANN)
+        self.out("undo", f"{source}/before", "--yes", "--force", *ANN)
+        # The parent has lost no readers since this second deletion.
+        self.out("rm", f"{source}/before", *ANN)
+        self.out("undo", f"{source}/before", "--yes", *ANN)
+
     def test_export_keeps_protected_nodes_from_other_users(self):
         for name in ("open", "closed"):
             self.out("create", f"{self.top}/{name}", "data")
