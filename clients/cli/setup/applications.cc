@@ -244,8 +244,10 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   if (was_revoked) PANDO_RETURN_IF_ERROR(WithdrawRevoked(site, name, is_only_in_folder, consent));
   PANDO_RETURN_IF_ERROR(ChoosePassword(&folder, options, has_lost_password));
   for (const std::string& path : application.paths) {
-    if (!is_open || site->running->namespaces.contains(path))
+    if (!is_open || site->running->namespaces.contains(path)) {
       PANDO_RETURN_IF_ERROR(OpenNamespaceTo(site, path, name));
+      PANDO_RETURN_IF_ERROR(OpenInheritedNodes(site, path));
+    }
     if (application.has_root)
       PANDO_RETURN_IF_ERROR(CreateIfMissing(&site->running->connection, path));
   }

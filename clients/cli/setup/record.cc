@@ -55,6 +55,8 @@ absl::Status CheckApplicationName(const std::string& name) {
 }
 
 absl::Status CheckAdministratorName(const std::string& name) {
+  if (name == "admin" || name == "monitoring")
+    return absl::InvalidArgumentError(name + " is the name of a profile of `pando init`");
   return CheckHolderName(name, CommonNameOfAdmin(""));
 }
 

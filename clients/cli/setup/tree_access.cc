@@ -1,6 +1,7 @@
 #include "cli/setup/tree_access.h"
 
 #include <algorithm>
+#include <ranges>
 #include <set>
 
 #include "absl/strings/match.h"
@@ -13,6 +14,7 @@
 #include "cli/connection/walk.h"
 #include "cli/ensemble/inspection.h"
 #include "cli/output/acl_text.h"
+#include "cli/output/output.h"
 #include "cli/subtree/namespaces.h"
 #include "cli/subtree/reads.h"
 #include "model/path.h"
@@ -207,6 +209,42 @@ absl::Status OpenNamespaceTo(Site* site, const std::string& path, const std::str
     }
     member.set_role(role);
     PANDO_RETURN_IF_ERROR(subtree::GrantRole(&connection, path, member));
+  }
+  return absl::OkStatus();
+}
+
+absl::Status OpenInheritedNodes(Site* site, const std::string& path) {
+  Connection& connection = site->running->connection;
+  const model::Acl read_only = {{model::kRead, acl::kAnyone}};
+  const absl::StatusOr<model::Acl> above = FetchAcl(&connection, model::ParentPath(path));
+  if (!above.ok() && connection.refusal().reason != "NO_NODE") return above.status();
+  if (!above.ok() || *above != read_only) return absl::OkStatus();
+  std::set<std::string> inherited;
+  v1::WalkRequest walk;
+  walk.set_path(path);
+  walk.set_without_data(true);
+  walk.set_with_acl(true);
+  const absl::Status walked = Walk(&connection, walk, [&](const v1::WalkEntry& node) {
+    if (node.stat().acl_version() == 0 && ToModel(node.acl()) == read_only &&
+        (node.path() == path || inherited.contains(std::string(model::ParentPath(node.path()))))) {
+      inherited.insert(node.path());
+    }
+    return absl::OkStatus();
+  });
+  if (!walked.ok() && connection.refusal().reason != "NO_NODE") return walked;
+  // The top node is the last, so that a repeated command finds what an interrupted one has left.
+  for (const std::string& node : inherited | std::views::reverse) {
+    v1::SetAclRequest request;
+    request.set_path(node);
+    ToProto(model::OpenAcl(), request.mutable_acl());
+    v1::SetAclResponse response;
+    const absl::Status set = connection.Call(CallKind::kRepeatableWrite,
+                                             &v1::TreeService::Stub::SetAcl, request, &response);
+    if (!set.ok() && connection.refusal().reason != "NO_NODE") return set;
+  }
+  if (!inherited.empty()) {
+    Note(absl::StrCat("the nodes of ", base::Quoted(path),
+                      " that had inherited a read-only ACL are now open to its members"));
   }
   return absl::OkStatus();
 }

@@ -23,6 +23,10 @@ absl::Status OpenNamespaceTo(Site* site, const std::string& path, const std::str
 // Gives the present password of the application `name` what the ACLs of its nodes grant to `old`.
 absl::Status ReplaceDigestInAcls(Site* site, const std::string& name, const std::string& old);
 
+// Nodes that an administrator has created below a read-only parent have inherited its ACL, which
+// would keep the members of their namespace from writing. This opens those at and below `path`.
+absl::Status OpenInheritedNodes(Site* site, const std::string& path);
+
 // Leaves nothing that a stranger can change: the applications get their namespaces, each other
 // subtree becomes a namespace without members, and the nodes above these become read-only.
 absl::Status CloseTree(Site* site, const Consent& consent);

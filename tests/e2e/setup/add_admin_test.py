@@ -65,6 +65,7 @@ class Administrators(HostsCase):
         self.found(1)
         for name in "", "../a", "a,O=b", "a" * 59:
             self.assertIn("is not a name", self.pando("add-admin", name, status=USAGE))
+        self.pando("add-admin", "admin", status=USAGE)
         self.pando("add-app", "ann")
         self.pando("add-admin", "ann")
         self.using("apps/ann", "session", "ls", status=REFUSED)

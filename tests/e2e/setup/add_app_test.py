@@ -60,6 +60,16 @@ class Applications(HostsCase):
         self.assertFalse(self.using("monitoring", f"--auth=digest:{first}", "--timeout=3s", "ls",
                                     "/jobs", status=None))
 
+    def test_it_can_write_the_nodes_that_the_administrator_has_prepared(self):
+        self.admin("set", "-p", "/shop/config/pool", "8")
+        self.admin("set", "-p", "/shop/fixed", "1")
+        self.admin("acl", "set", "/shop/fixed", "world:anyone:r")
+        self.pando("add-app", "shop")
+        self.using("apps/shop", "set", "/config/pool", "16")
+        self.using("apps/shop", "lock", "/lock", "--", "true")
+        self.using("apps/shop", "set", "/fixed", "2", status=REFUSED)
+        self.using("monitoring", "get", "/shop/config/pool", status=REFUSED)
+
     def test_it_asks_before_it_shuts_out_a_live_client(self):
         self.admin("create", "/used")
         self.admin("create", "/unused")
