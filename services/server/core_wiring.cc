@@ -156,6 +156,7 @@ replica::Observer Server::Observe() {
     }
     facts_.cluster = cluster.value();
   };
+  observer.on_original_serves = [this](model::ClusterId other) { facts_.original = other.value(); };
   observer.on_event = [this](const std::string& event) {
     metrics_.Add(Counter::kLoggedEvents);
     base::Log(base::Severity::kInfo, "replica", {{"what", event}});

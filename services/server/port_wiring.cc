@@ -139,6 +139,7 @@ absl::Status Server::StartApi() {
   options.now = posix::Now;
   options.random_bytes = posix::RandomBytes;
   options.cluster = [this] { return model::ClusterId(facts_.cluster.load()); };
+  options.original = [this] { return model::ClusterId(facts_.original.load()); };
   options.term = [this] { return model::Term(facts_.term.load()); };
   options.namespaces = &namespaces_;
   options.store_upload = std::bind_front(StoreUpload, opened_.disk.get());

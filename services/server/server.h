@@ -71,6 +71,7 @@ class Server {
   // What other threads may know of the core. Atomic.
   struct Facts {
     std::atomic<uint64_t> cluster{0};
+    std::atomic<uint64_t> original{0};  // This is from replica::Observer::on_original_serves.
     std::atomic<uint64_t> term{0};
     std::atomic<uint64_t> applied{0};
     std::atomic<bool> started_with_peers{false};

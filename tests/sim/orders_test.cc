@@ -141,8 +141,8 @@ TEST_F(OrdersTest, ServerThatIsAskedToRemoveItselfAnswers) {
     const std::optional<Reply> reply = Administer(asked, io::RemoveMember{ServerId(asked)});
     ASSERT_TRUE(reply);
     ASSERT_TRUE(reply->ok()) << reply->error.detail;
-    EXPECT_EQ(std::get<model::Membership>(reply->result),
-              ReplicaOf(Leader()).machine().membership());
+    EXPECT_EQ(std::get<model::Membership>(reply->result).members,
+              ReplicaOf(Leader()).machine().membership().members);
     EXPECT_EQ(reply->revision, ReplicaOf(Leader()).raft().membership_index());
   }
 }

@@ -88,6 +88,10 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
     absl::StrAppend(&text, "- The restored ensemble will not have ", ServersText(plan.left_out),
                     " of --initial-cluster, which no endpoint names.\n");
   }
+  if (!plan.removed.empty()) {
+    absl::StrAppend(&text, "- The restore leaves out ", ServersText(plan.removed),
+                    ", which only `pando member add` makes a member again.\n");
+  }
   if (!plan.missing_voters.empty()) {
     absl::StrAppend(&text,
                     "- The restored ensemble will have FEWER VOTERS than the backup's, "

@@ -108,7 +108,33 @@ std::string AdviceOnFollowing(const Examination& examination, const v1::ServerSt
                       ", and compare its --initial-cluster or --join with `pando member ls`.");
 }
 
+// Returns the servers of earlier ensembles if none of them serves, or is a member of the successor
+// that has a leader. Otherwise it returns none.
+std::set<int64_t> FindRemovedServers(const Survey& survey) {
+  const auto led = std::ranges::find_if(
+      survey.answers, [](const Survey::Answer& one) { return one.status.leader_id() != 0; });
+  std::set<int64_t> removed;
+  if (led == survey.answers.end()) return removed;
+  for (const Survey::Answer& one : survey.answers) {
+    if (one.cluster() == 0 || one.cluster() == led->cluster()) continue;
+    const v1::ServerState& server = one.status.server();
+    if (server.not_serving().empty() || server.rival_cluster_id() != 0 ||
+        RowOf(led->status, one.id()).id() != 0 ||
+        !model::IsOrReplaces(model::ClusterId(led->cluster()), model::ClusterId(one.cluster()))) {
+      return {};
+    }
+    removed.insert(one.id());
+  }
+  return removed;
+}
+
 std::string AdviceOnSplit(const Survey& survey) {
+  if (const std::set<int64_t> removed = FindRemovedServers(survey); !removed.empty()) {
+    return absl::StrCat("The ensemble that serves does not have ", ServersText(removed),
+                        " as a member. If that is meant, stop what still runs there, and take it "
+                        "out of --endpoints. Otherwise: ",
+                        CommandsThatDecide(survey));
+  }
   if (const std::string commands = CommandsThatDecide(survey); !commands.empty()) {
     return absl::StrCat(commands,
                         " The servers in --lost set their data aside. If they run on copies from "

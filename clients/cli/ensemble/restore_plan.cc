@@ -131,6 +131,23 @@ bool IsBetterFirstServer(const Survey::Answer& a, const Survey::Answer& b) {
   return rank(a) > rank(b);
 }
 
+// `server` is no member in the data of `first`. Returns true if it was removed from that ensemble
+// or from a predecessor. A server that still serves runs an ensemble of its own, which the restore
+// has to end. An empty one may instead have missed an earlier restore, if the backup has it.
+bool WasRemoved(const Survey::Answer& server, const Survey::Answer& first,
+                const model::Membership& saved) {
+  if (const model::ClusterId own(server.cluster()); own) {
+    return !server.status.server().not_serving().empty() &&
+           model::IsOrReplaces(model::ClusterId(first.cluster()), own);
+  }
+  const auto in_backup = [&](const Survey::Answer& one) {
+    return saved.Find(model::ServerId(static_cast<uint64_t>(one.id())));
+  };
+  if (first.cluster() == 0 || in_backup(first) == nullptr) return false;
+  return in_backup(server) == nullptr ||
+         in_backup(first)->storage.value() == first.status.server().storage_id();
+}
+
 // If no server has data, the other servers are known only from the flags, which may name hosts that
 // are long gone. So a silent server is kept only if a peer has heard of it or an endpoint names its
 // host.
@@ -238,14 +255,10 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& as_answered,
   const auto is_member = [&](int64_t id) {
     return id == plan.first || RowOf(first.status, id).id() != 0;
   };
-  // A server that was removed from the ensemble or from a predecessor is not restored. The
-  // exception is one that still serves: it runs an ensemble of its own, which the restore has to
-  // end.
-  std::erase_if(plan.servers, [&](const auto& server) {
-    const model::ClusterId own(server.second.cluster());
-    return !is_member(server.first) && !server.second.status.server().not_serving().empty() &&
-           own && model::IsOrReplaces(model::ClusterId(first.cluster()), own);
-  });
+  for (const auto& [id, answer] : plan.servers) {
+    if (!is_member(id) && WasRemoved(answer, first, saved)) plan.removed.insert(id);
+  }
+  for (const int64_t id : plan.removed) plan.servers.erase(id);
   for (const auto& [id, answer] : plan.servers) {
     if (!is_member(id)) plan.additional_members.push_back(KnownServer(answer, id));
   }

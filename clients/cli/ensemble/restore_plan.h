@@ -31,6 +31,8 @@ struct RestorePlan {
   std::set<int64_t> silent;
   // These servers of --initial-cluster do not answer, and no endpoint names their hosts.
   std::set<int64_t> left_out;
+  // These servers have answered, but were removed from the ensemble. They stay out.
+  std::set<int64_t> removed;
   // These other servers have voted in the backup's ensemble. No server has data that says what has
   // become of them, and they do not answer.
   std::set<int64_t> missing_voters;

@@ -46,6 +46,9 @@ struct Observer {
   std::function<void(base::Duration)> on_commit;
   // Called when the cluster id becomes known.
   std::function<void(model::ClusterId)> on_cluster;
+  // Called with the id of an ensemble that has a leader, and from whose backup this one descends
+  // without having replaced it.
+  std::function<void(model::ClusterId)> on_original_serves;
   // Called with the changes of each revision that has any, also when the revision is applied again
   // after a restart.
   std::function<void(const std::shared_ptr<const model::ChangeBatch>&)> on_changes;

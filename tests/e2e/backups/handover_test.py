@@ -7,6 +7,7 @@ import subprocess
 import time
 
 import harness
+from harness import api
 from harness.doctor import DoctorCase
 
 ID = "--cluster-id=5f3a9c01d27be845"
@@ -87,6 +88,20 @@ class Handover(DoctorCase):
         self.lose_all_disks()
         self.assertRegex(self.restore(), "FEWER VOTERS .* server 5")
 
+    def test_a_removed_server_stays_out_with_its_data_and_without(self):
+        self.succeeds("member", "rm", 3)
+        removed = self.servers[2]
+        self.pando("restore", "--yes", self.backup)
+        self.assertIn("does not have server 3 as a member", self.pando("doctor", check=False).stdout)
+        removed.kill()
+        shutil.rmtree(removed.data_dir)
+        self.spawn([removed])
+        self.succeeds("member", "check-voters", 2)
+        self.pando("snapshot", "save", self.backup)
+        self.assertIn("leaves out server 3", self.pando("restore", "--yes", self.backup).stderr)
+        members = json.loads(self.pando("member", "ls", "-o", "json").stdout)
+        self.assertEqual([member["id"] for member in members], [1, 2])
+
     def test_tokens_rise_after_several_restores_and_the_loss_of_all_disks(self):
         self.restore()
         self.restore()
@@ -135,6 +150,10 @@ class Handover(DoctorCase):
         self.spawn(self.servers[:1])
         self.succeeds("set", "/state", "tomorrow")
         dead.pando("set", "/state", "rehearsed")
+        of_original = {"cluster_id": int(ID.partition("=")[2], 16), "session_id": 7}
+        harness.wait_until(lambda: api.Caller(dead.ports[0]).call(
+            "TreeService/Get", path="/state", header=of_original).reason == "WRONG_CLUSTER",
+            "a refusal that does not end the session")
         self.assertIn("no answer from server 3", self.restore())
         self.assertEqual(dead.pando("get", "--linearizable", "/state").stdout, "rehearsed")
         for one in self.servers + strangers:

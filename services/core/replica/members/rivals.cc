@@ -51,6 +51,10 @@ bool Rivals::Meet(const Summary& other) {
   const std::string cluster = "cluster " + model::ClusterIdText(other->lineage.cluster);
   switch (JudgeRival(*own, OwnFacts(), *other)) {
     case lifecycle::Rivalry::kUnrelated:
+      if (other->has_leader && ctx_.observer.on_original_serves &&
+          model::IsRestoredFrom(own->lineage.cluster, other->lineage.cluster)) {
+        ctx_.observer.on_original_serves(other->lineage.cluster);
+      }
       return model::AreRelated(own->lineage.cluster, other->lineage.cluster);
     case lifecycle::Rivalry::kGoOn:
       break;

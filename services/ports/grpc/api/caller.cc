@@ -52,7 +52,15 @@ model::Error AuthorizeCaller(const CallContext& context, const v1::RequestHeader
                              Caller* out) {
   ServerState* const server = context.server();
   const Options& options = server->options();
-  PANDO_RETURN_IF_INVALID(FromProto(header, options.cluster(), &out->header));
+  model::Error unusable = FromProto(header, options.cluster(), &out->header);
+  // The clients of a rehearsal's original must neither end their sessions nor move here.
+  if (unusable.restored_cluster && header.cluster_id() == options.original().value()) {
+    return {.reason = model::Reason::kWrongCluster,
+            .detail =
+                "this server has only a backup of the ensemble in header.cluster_id, which "
+                "still serves elsewhere"};
+  }
+  if (!unusable.ok()) return unusable;
   std::vector<model::Identity> identities;
   PANDO_RETURN_IF_INVALID(IdentitiesOf(context, server, &identities));
   out->identities = std::move(identities);

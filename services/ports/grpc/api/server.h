@@ -68,6 +68,8 @@ struct Options {
   std::function<base::Instant()> now;
   std::function<std::string(size_t)> random_bytes;  // for session tokens
   std::function<model::ClusterId()> cluster;        // none until it is known
+  // Returns an ensemble that still serves although this one has its backup, or none.
+  std::function<model::ClusterId()> original = [] { return model::ClusterId(); };
   std::function<model::Term()> term;
   frontend::AccessPolicy access;
   // Checks a credential sasl:USER:PASSWORD. Null if there are no such users.
