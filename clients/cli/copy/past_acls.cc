@@ -181,8 +181,7 @@ absl::Status JudgePastAcls(Connection* origin, int64_t revision, CopyPlan* plan)
   const std::string& closed = read.ok() ? finder.closed() : plan->source.top;
   if (closed.empty()) return absl::OkStatus();
   plan->warnings.push_back(absl::StrCat("the nodes get their ACLs of that time, but ", closed,
-                                        " has lost readers since; with --no-acls, they inherit the "
-                                        "ACL of their parent"));
+                                        " has lost readers since"));
   plan->concerns.emplace_back(Risk::kSurprise, "it opens what has been closed since");
   return absl::OkStatus();
 }

@@ -13,6 +13,7 @@
 #include "cli/subtree/changes.h"
 #include "cli/subtree/history_reach.h"
 #include "cli/subtree/past_tree.h"
+#include "pando/v1/history.grpc.pb.h"
 
 namespace pando::cli::subtree {
 namespace {
@@ -122,6 +123,15 @@ absl::StatusOr<int64_t> RevisionOf(Connection* connection, const std::string& pa
   return RevisionAtTime(connection, path, recursive, moment, *now);
 }
 
+absl::Status CheckPastIsVisible(Connection* connection, const std::string& path, int64_t revision) {
+  v1::GetAtRevisionRequest request;
+  request.set_path(path);
+  request.set_revision(revision);
+  const absl::Status read =
+      connection->Read(&v1::HistoryService::Stub::GetAtRevision, request).status();
+  return connection->refusal().reason == "PERMISSION_DENIED" ? read : absl::OkStatus();
+}
+
 absl::Status ReadTreeAt(Connection* connection, const std::string& top, const Moment& moment,
                         const ReadOptions& options, SortedTree* tree) {
   if (moment.is_present()) return ReadTree(connection, top, options, tree);
@@ -129,7 +139,10 @@ absl::Status ReadTreeAt(Connection* connection, const std::string& top, const Mo
       moment.backup.empty()
           ? ReadFromHistory(connection, top, moment, options, tree)
           : ReadBackupTree(moment.backup, connection->options().root, top, options, tree));
-  if (tree->nodes.size() > 0 || options.may_be_missing) return absl::OkStatus();
+  if (tree->nodes.size() > 0) return absl::OkStatus();
+  if (moment.backup.empty())
+    PANDO_RETURN_IF_ERROR(CheckPastIsVisible(connection, top, tree->revision));
+  if (options.may_be_missing) return absl::OkStatus();
   return absl::FailedPreconditionError(
       moment.backup.empty()
           ? absl::StrCat("there was no node ", top, " at revision ", tree->revision, " (NO_NODE)")

@@ -45,6 +45,10 @@ absl::StatusOr<int64_t> RevisionOf(Connection* connection, const std::string& pa
 absl::Status ReadTreeAt(Connection* connection, const std::string& top, const Moment& moment,
                         const ReadOptions& options, SortedTree* tree);
 
+// Fails if the caller may not read the node that was at `path` at `revision`. A list of changes
+// leaves such a node out, as if it had never existed.
+absl::Status CheckPastIsVisible(Connection* connection, const std::string& path, int64_t revision);
+
 }  // namespace pando::cli::subtree
 
 #endif  // PANDO_CLIENTS_CLI_SUBTREE_SOURCE_H_

@@ -5,6 +5,7 @@
 #ifndef PANDO_ACL_PAST_ACCESS_H_
 #define PANDO_ACL_PAST_ACCESS_H_
 
+#include <cstdint>
 #include <string_view>
 #include <vector>
 
@@ -21,17 +22,20 @@ namespace pando::acl {
 //
 // If the node was deleted, its last ACL must allow the read. So must the ACL of a new node at its
 // path, because people also protect a value by deleting its node and creating it again. If there is
-// no such node, the same holds for the parent, and so on up to the nearest node that exists.
+// no such node, the same holds for the parent, and so on up to the nearest node that exists. In
+// these ancestors DELETE counts like READ, so that whoever can delete a node can undo that.
 template <class PresentAcl>
 bool MayStillRead(const PresentAcl& present_acl, const model::LastAcls& last_acls,
                   std::string_view path, model::Revision revision,
                   const std::vector<model::Identity>& identities) {
-  const auto allows = [&identities](const model::Acl* acl) {
-    return acl == nullptr || Allows(*acl, model::kRead, identities);
+  uint32_t permissions = model::kRead;
+  const auto allows = [&](const model::Acl* acl) {
+    return acl == nullptr || Allows(*acl, permissions, identities);
   };
   for (; allows(last_acls.Find(path, revision)); path = model::ParentPath(path)) {
     const model::Acl* const present = present_acl(path);
     if (present != nullptr || path == "/") return allows(present);
+    permissions |= model::kDelete;
   }
   return false;
 }

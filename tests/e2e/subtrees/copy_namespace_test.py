@@ -109,6 +109,18 @@ class CopiesOfNamespaces(SubtreeCase):
         self.out("rm", f"{source}/before", *ANN)
         self.out("undo", f"{source}/before", "--yes", *ANN)
 
+    def test_whoever_may_delete_below_an_unreadable_parent_can_undo_that(self):
+        home = f"{self.top}/home"
+        self.out("create", "-p", f"{home}/bob/key", "kept")
+        revision = self.revision()
+        self.out("acl", "set", home, "auth::cdrwa", "world:anyone:cd", *ANN)
+        self.out("rm", "-r", f"{home}/bob")
+        self.out("undo", f"{home}/bob", "--yes")
+        self.assertEqual(self.out("get", f"{home}/bob/key").strip(), "kept")
+        self.out("rm", "-r", f"{home}/bob")
+        self.out("acl", "set", home, "auth::cdrwa", *ANN)
+        self.fails(REFUSED, "PERMISSION_DENIED", "ls", f"{home}/bob", "--revision", revision)
+
     def test_export_keeps_protected_nodes_from_other_users(self):
         for name in ("open", "closed"):
             self.out("create", f"{self.top}/{name}", "data")
