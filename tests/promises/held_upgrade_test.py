@@ -46,6 +46,17 @@ class HeldUpgrade(DoctorCase):
         self.assertEqual(status, 2, said)
         self.assertIn("`pando finalize-upgrade`", said)
 
+    def test_a_restore_onto_an_empty_server_does_not_make_it_final(self):
+        server = self.server("--cluster-id=5f3a9c01d27be845",
+                             f"--super-digest={contents.digest(contents.SUPERUSER)}")
+        server.spawn()
+        harness.wait_until(
+            lambda: contents.pando(server, "restore", self.folder / "backup/backup.snapshot",
+                                   "--yes", check=False).returncode == 0, "the restore")
+        self.assertFalse(has_new_feature(server))
+        contents.pando(server, "finalize-upgrade")
+        self.assertTrue(has_new_feature(server))
+
     def test_a_restored_ensemble_has_all_features(self):
         folder = self.folder / "backup"
         self.server().pando("snapshot", "restore", folder / "backup.snapshot", "--data-dir",

@@ -215,7 +215,8 @@ absl::StatusOr<RestoreWarnings> WarnOfRestore(const Connection& connection,
     absl::StrAppend(&text, "- The backup SHUTS OUT server ", member.id(),
                     " unless that runs a release with version ", rules->machine_version,
                     " of the state machine.\n  It has reported version ", version_max,
-                    ", so upgrade it first.\n");
+                    ", so upgrade it first. If it has that release already, the restore makes its "
+                    "upgrade FINAL.\n");
   }
   return RestoreWarnings{text, opens_root};
 }

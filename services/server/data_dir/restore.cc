@@ -24,6 +24,7 @@
 #include "migration/largest_value.h"
 #include "model/limits.h"
 #include "model/lineage.h"
+#include "model/machine_version.h"
 #include "posix/clock.h"
 #include "posix/lock.h"
 #include "posix/posix_disk.h"
@@ -169,8 +170,15 @@ absl::StatusOr<InitialState> Plan(const Backup& backup, const Config& config,
     machine.ApplyNoop(initial.mark.revision);
   }
   if (!members.members.empty()) {
+    // On servers without data, the backup of an earlier release begins an upgrade, which is held.
+    model::Membership held = members;
+    if (succession != nullptr && succession->predecessors.empty() && !is_move) {
+      const uint32_t version = std::max(machine.version(), model::kOldestServedVersion);
+      for (model::Member& member : held.members)
+        member.version_max = std::min(member.version_max, version);
+    }
     initial.mark.revision = initial.mark.revision + 1;
-    initial.changed.Add(machine.ApplyMembership(initial.mark.revision, members).delta);
+    initial.changed.Add(machine.ApplyMembership(initial.mark.revision, held).delta);
   }
   // A successor has its cluster id from the start. Any other ensemble gets one from its first
   // leader.

@@ -2,8 +2,6 @@
 
 import json
 import shutil
-import signal
-import subprocess
 import time
 
 import harness
@@ -61,16 +59,12 @@ class Handover(DoctorCase):
         return int(self.pando("lock", "/lock", "--", "printenv", "PANDO_FENCING_TOKEN").stdout)
 
     def stall_holder(self, timeout_s):
-        """Suspends the holder of a lock. Returns a time until which it may rely on the lock."""
+        """Takes a lock, and falls silent. Returns a time until which the holder may rely on it."""
         before = time.monotonic()
-        holder = self.popen([harness.PANDO, self.endpoints(), "lock", "/lock",
-                             f"--session-timeout={timeout_s}s", "--", "sh", "-c", "echo; exec cat"],
-                            env=self.servers[0].environment(), stdin=subprocess.PIPE,
-                            stdout=subprocess.PIPE, start_new_session=True)
-        holder.stdout.readline()
-        holder.send_signal(signal.SIGSTOP)
-        self.addCleanup(holder.stdin.close)
-        self.addCleanup(holder.kill)
+        caller = api.Caller(self.servers[0].ports[0])
+        opened = caller.ask("SessionService/Open", timeout_ms=timeout_s * 1000)
+        caller.but(session=opened["session_id"], token=opened["token"]).ask("LockService/Lock",
+                                                                            name="/lock")
         return before + timeout_s
 
     def test_promoted_voters_keep_their_votes_after_the_loss_of_all_disks(self):
