@@ -66,6 +66,8 @@ class Parents {
   }
   bool too_many() const { return missing_.size() > model::kRecursiveNodesMax; }
   bool too_long() const { return path_bytes_ > model::kRecursivePathBytesMax; }
+  // Returns the size of the operations that would create them one by one.
+  size_t bytes() const { return missing_.size() * sizeof(model::Operation) + path_bytes_; }
 
  private:
   const machine::Machine& machine_;
@@ -178,6 +180,7 @@ Error CheckOperations(const model::Command& command, size_t value_bytes_max,
     return TooLarge(absl::StrCat("the paths of the request's missing parents have more than ",
                                  model::kRecursivePathBytesMax, " bytes: split it"));
   }
+  admitted->bytes += parents.bytes();
   if (!acls.error().ok()) return acls.error();
   if (reserved && !acl::IsSuper(command.identities)) {
     return {.reason = Reason::kPermissionDenied,

@@ -57,7 +57,7 @@ TEST_F(AdmissionTest, LimitsThePathsOfMissingParents) {
   const auto below_long_names = [](size_t count) {
     model::Transaction transaction = Deep(count, 201);
     for (model::Operation& operation : transaction.then_operations) {
-      std::get<model::Create>(operation).path.insert(1, std::string(60'000, 'p'));
+      std::get<model::Create>(operation).path.insert(1, std::string(13'000, 'p'));
     }
     return transaction;
   };

@@ -173,7 +173,7 @@ class Execution {
   model::Error CheckSystemSet(const std::string& path) const;
   model::Error CheckSubtree(const acl::Need& need, const std::vector<std::string>& paths) const;
   // Returns TOO_LARGE if the recursive operations of this command together touch more than
-  // kRecursiveNodesMax nodes or kRecursivePathBytesMax of paths. Each may be small, but a
+  // kRecursiveNodesMax nodes or RecursivePathBytesMax of paths. Each may be small, but a
   // transaction can have thousands.
   model::Error CountRecursive(const std::string& top, const std::vector<std::string>& paths);
   // Returns TOO_LARGE if this command rewrites more than kRewrittenBytesMax in order to change

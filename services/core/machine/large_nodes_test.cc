@@ -93,14 +93,17 @@ TEST_F(LargeNodes, LongPathOfAParentCountsForEachChild) {
 TEST_F(LargeNodes, RecursiveRequestIsLimitedByItsPaths) {
   Upgrade();
   const std::string top = PathOf(model::kPathBytesMax - 16);
-  Create(top);
   const model::Create child{.path = top + "/n", .sequential = true};
-  ASSERT_EQ(Transact(std::vector<model::Operation>(
-                model::kRecursivePathBytesMax / model::kPathBytesMax, child)),
-            Reason::kOk);
-  EXPECT_EQ(Delete(top, {}, /*recursive=*/true), Reason::kTooLarge);
-  EXPECT_EQ(Delete(top + "/n0000000000"), Reason::kOk);
-  EXPECT_EQ(Delete(top, {}, /*recursive=*/true), Reason::kOk);
+  for (const uint32_t version : {model::kLargeNodesVersion, model::kNewestVersion}) {
+    Do(model::SetMachineVersion{version});
+    Create(top);
+    ASSERT_EQ(Transact(std::vector<model::Operation>(
+                  model::RecursivePathBytesMax(version) / model::kPathBytesMax, child)),
+              Reason::kOk);
+    EXPECT_EQ(Delete(top, {}, /*recursive=*/true), Reason::kTooLarge);
+    EXPECT_EQ(Delete(top + "/n0000000000"), Reason::kOk);
+    EXPECT_EQ(Delete(top, {}, /*recursive=*/true), Reason::kOk);
+  }
 }
 
 }  // namespace

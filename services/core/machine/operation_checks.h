@@ -10,6 +10,7 @@
 #include "absl/strings/str_cat.h"
 #include "machine/execution.h"
 #include "model/limits.h"
+#include "model/machine_version.h"
 #include "model/zookeeper.h"
 #include "tree/walk.h"
 
@@ -51,7 +52,7 @@ inline bool HasChildren(const tree::Node& node) {
 }
 
 // Returns the paths of the subtree, parents before children, or none if there are more than `max`.
-// The list ends early once it exceeds kRecursivePathBytesMax, and CountRecursive then refuses it.
+// The list ends early once it exceeds what any version allows, and CountRecursive then refuses it.
 inline std::optional<std::vector<std::string>> Subtree(const tree::Node& node,
                                                        const std::string& path, size_t max) {
   const auto size = static_cast<size_t>(node.usage().nodes);
@@ -62,7 +63,7 @@ inline std::optional<std::vector<std::string>> Subtree(const tree::Node& node,
   tree::Walk(node, path, [&](const tree::Node&, const std::string& at, size_t) {
     paths.push_back(at);
     bytes += at.size();
-    return bytes > model::kRecursivePathBytesMax ? tree::Step::kStop : tree::Step::kDescend;
+    return bytes > model::RecursivePathBytesMax(1) ? tree::Step::kStop : tree::Step::kDescend;
   });
   return paths;
 }

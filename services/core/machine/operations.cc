@@ -127,11 +127,12 @@ Error Execution::CountRecursive(const std::string& top, const std::vector<std::s
   recursive_nodes_ += paths.size();
   if (recursive_nodes_ > model::kRecursiveNodesMax) return TooManyNodes(top);
   for (const std::string& path : paths) recursive_path_bytes_ += path.size();
-  if (recursive_path_bytes_ <= model::kRecursivePathBytesMax) return {};
+  const size_t bytes_max = model::RecursivePathBytesMax(state_->version());
+  if (recursive_path_bytes_ <= bytes_max) return {};
   return {.reason = Reason::kTooLarge,
           .path = top.substr(0, model::kErrorPathBytesMax),
-          .detail = absl::StrCat("the paths of the request's subtrees have more than ",
-                                 model::kRecursivePathBytesMax, " bytes: split it")};
+          .detail = absl::StrCat("the paths of the request's subtrees have more than ", bytes_max,
+                                 " bytes: split it")};
 }
 
 Error Execution::CountRewritten(const std::string& path, int64_t bytes) {

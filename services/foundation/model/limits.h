@@ -43,8 +43,9 @@ inline constexpr size_t kTransactComparesMax = 4096;
 inline constexpr size_t kTransactReadBytesMax = 2 * kMiB;
 // Nodes that all recursive Deletes and SetAcls of one command may change together.
 inline constexpr size_t kRecursiveNodesMax = 10'000;
-// The paths of these nodes together. Only paths above 4 KiB can reach this limit.
-inline constexpr size_t kRecursivePathBytesMax = 40 * kMiB;
+// The paths of these nodes together, and those of the missing parents that one command creates. A
+// server needs about ten times as much memory until it has stored such a command.
+inline constexpr size_t kRecursivePathBytesMax = 8 * kMiB;
 // Data of all nodes whose ACLs or Stats one command sets.
 inline constexpr int64_t kRewrittenBytesMax = 64 * kMiB;
 inline constexpr size_t kAclEntriesMax = 128;

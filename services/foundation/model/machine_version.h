@@ -58,7 +58,8 @@ inline constexpr uint32_t kKeptDataVersion = 15;
 // Lets a node that is created without an ACL inherit that of its parent (acl/inheritance.h).
 inline constexpr uint32_t kInheritedAclVersion = 16;
 
-// Adds the storage ids of former members to a membership (Membership::retired).
+// Adds the storage ids of former members to a membership (Membership::retired), and lowers the
+// limit on the paths of a recursive request.
 inline constexpr uint32_t kRetiredStoragesVersion = 17;
 
 inline constexpr uint32_t kNewestVersion = kRetiredStoragesVersion;
@@ -73,6 +74,10 @@ constexpr size_t ValueBytesMax(uint32_t version) {
 }
 constexpr size_t PathBytesMax(uint32_t version) {
   return version >= kLargeNodesVersion ? kPathBytesMax : 4 * kKiB;
+}
+// The total size of the paths that the recursive operations of one command may change in `version`.
+constexpr size_t RecursivePathBytesMax(uint32_t version) {
+  return version >= kRetiredStoragesVersion ? kRecursivePathBytesMax : 40 * kMiB;
 }
 
 }  // namespace pando::model

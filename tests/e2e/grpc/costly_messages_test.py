@@ -5,6 +5,7 @@ each list that a request can have, and for unknown fields, many clients send the
 the server accepts. SEEDS is a list such as "1,2,3". A seed chooses the content of the elements.
 """
 
+import concurrent.futures
 import contextlib
 import os
 import random
@@ -169,6 +170,24 @@ class CostlyMessages(harness.TestCase):
             call.open_window()
             self.assertGreater(len(call.read_to_end()), 2 * 131_072)
         self.check_survival("the largest transactions")
+
+    def test_the_longest_missing_parents_and_their_deletion(self):
+        def creates(top, count):
+            return [{"create": {"path": f"/{top}/{number}" + "n" * 3_400 + "/a" * 253,
+                                "create_parents": True}} for number in range(count)]
+
+        def transact(top, count):
+            return self.caller.call("TreeService/Transact", then_operations=creates(top, count))
+
+        most = 39
+        while transact("probe", most).reason == "TOO_LARGE":
+            most -= 1
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            outcomes = pool.map(transact, [f"all/{number}" for number in range(12)], [most] * 12)
+        self.assertLessEqual({outcome.reason for outcome in outcomes}, {"OK", "OVERLOADED"})
+        self.check_survival("many missing parents")
+        self.pandod.pando("rm", "-r", "--no-undo", "--timeout=60s", "/all/0", "-f")
+        self.check_survival("their deletion")
 
     def test_zookeeper_requests_whose_replies_nobody_reads(self):
         def multi(opcode, record):
