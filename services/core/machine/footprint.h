@@ -50,6 +50,11 @@ inline size_t LongPathBytes(std::string_view path) {
   return path.size() > kUncountedBytes ? path.size() - kUncountedBytes : 0;
 }
 
+// LevelDB keeps a key for each block in memory, and a long path fills a block. A node has up to two
+// records, and a compaction has the keys of both the old and the new tables, in buffers that
+// double.
+inline size_t LongPathCost(std::string_view path) { return 8 * LongPathBytes(path); }
+
 }  // namespace pando::machine
 
 #endif  // PANDO_MACHINE_FOOTPRINT_H_

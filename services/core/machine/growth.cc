@@ -27,8 +27,8 @@ const tree::Node* GrowthEstimator::Find(std::string_view path) const {
 
 size_t GrowthEstimator::NodeGrowth(std::string_view path, model::NodeKind kind, size_t data_bytes) {
   const size_t name = path.size() - (path.rfind('/') + 1);
-  return tree::NodeHeapBytes(name + kStatBytes + data_bytes) +
-         (kind == model::NodeKind::kPersistent ? LongPathBytes(path) : IndexedBytes(path));
+  return tree::NodeHeapBytes(name + kStatBytes + data_bytes) + LongPathCost(path) +
+         (kind == model::NodeKind::kPersistent ? 0 : IndexedBytes(path));
 }
 
 size_t GrowthEstimator::DataGrowth(const tree::Node* node, const model::NodeBytes& data) {

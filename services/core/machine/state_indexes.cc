@@ -147,11 +147,8 @@ void State::IndexNode(std::string_view path, std::string_view value, bool presen
     uint64_t& users = acls_.at(acl).users;
     users = present ? users + 1 : users - 1;
   }
-  if (codec::KindOfNode(value) == NodeKind::kPersistent) {
-    index_bytes_ =
-        present ? index_bytes_ + LongPathBytes(path) : index_bytes_ - LongPathBytes(path);
-    return;
-  }
+  index_bytes_ = present ? index_bytes_ + LongPathCost(path) : index_bytes_ - LongPathCost(path);
+  if (codec::KindOfNode(value) == NodeKind::kPersistent) return;
   codec::NodeRecord node;
   CHECK(codec::DecodeNode(value, &node));
   if (node.kind == NodeKind::kEphemeral)

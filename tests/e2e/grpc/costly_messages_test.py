@@ -7,6 +7,7 @@ the server accepts. SEEDS is a list such as "1,2,3". A seed chooses the content 
 
 import concurrent.futures
 import contextlib
+import itertools
 import os
 import random
 import re
@@ -17,7 +18,7 @@ import zlib
 import harness
 from harness import api, http2, protobuf
 from harness import zookeeper_client as zk
-from harness.shared_server import ADMINISTRATORS
+from harness.shared_server import ADMINISTRATORS, SUPER
 
 SEEDS = [int(seed) for seed in os.environ.get("SEEDS", "1").split(",")]
 MIB = 1 << 20
@@ -188,6 +189,14 @@ class CostlyMessages(harness.TestCase):
         self.check_survival("many missing parents")
         self.pandod.pando("rm", "-r", "--no-undo", "--timeout=60s", "/all/0", "-f")
         self.check_survival("their deletion")
+
+    def test_very_long_paths_fill_the_tree_before_they_fill_the_memory(self):
+        numbers = itertools.count()
+        harness.wait_until(lambda: self.caller.call(
+            "TreeService/Create", path=f"/{next(numbers)}" + "x" * 32_000 + "/a" * 250,
+            create_parents=True).reason == "QUOTA_EXCEEDED", "a full tree")
+        self.pandod.pando(f"--auth=digest:{SUPER}", "snapshot", "save", self.folder / "backup")
+        self.check_survival("very long paths")
 
     def test_zookeeper_requests_whose_replies_nobody_reads(self):
         def multi(opcode, record):
