@@ -188,6 +188,11 @@ absl::Status CheckApplicationGetsIn(Site* site, const std::string& name) {
         NodeExists(&connection, path + "/" + RandomHex(sizeof(uint64_t))).status();
     PANDO_RETURN_IF_ERROR(base::Annotate(
         got, "the application's certificate does not get into " + base::Quoted(path)));
+    if (!FetchAcl(&connection, path).ok() && connection.refusal().reason == "PERMISSION_DENIED") {
+      Note(
+          absl::StrCat("the ACL of ", base::Quoted(path), " keeps the certificate of ", name,
+                       " out; `pando acl set -R PATH world:anyone:cdrwa` opens it to the members"));
+    }
   }
   return absl::OkStatus();
 }
@@ -242,6 +247,8 @@ absl::Status AddApplication(Site* site, const ApplicationOptions& options, const
   if (!is_open) PANDO_RETURN_IF_ERROR(ConfirmShuttingOut(site, application.paths, consent));
 
   if (was_revoked) PANDO_RETURN_IF_ERROR(WithdrawRevoked(site, name, is_only_in_folder, consent));
+  // The paths are recorded before any role is granted, so that only one of two commands gets them.
+  PANDO_RETURN_IF_ERROR(site->running->WriteRecord(folder.record));
   PANDO_RETURN_IF_ERROR(ChoosePassword(&folder, options, has_lost_password));
   for (const std::string& path : application.paths) {
     if (!is_open || site->running->namespaces.contains(path)) {

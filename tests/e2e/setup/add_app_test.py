@@ -1,5 +1,6 @@
 """Tests `pando add-app`. In tests/story, a Java application uses the files that it writes."""
 
+import concurrent.futures
 import re
 import shutil
 import ssl
@@ -69,6 +70,16 @@ class Applications(HostsCase):
         self.using("apps/shop", "lock", "/lock", "--", "true")
         self.using("apps/shop", "set", "/fixed", "2", status=REFUSED)
         self.using("monitoring", "get", "/shop/config/pool", status=REFUSED)
+
+    def test_of_two_commands_at_once_only_one_gets_the_path(self):
+        for path in "/first", "/second", "/third":
+            names = [path[1:] + suffix for suffix in ("-a", "-b")]
+            with concurrent.futures.ThreadPoolExecutor() as pool:
+                done = list(pool.map(
+                    lambda name, path=path: self.pando("add-app", name, "--path", path, status=None),
+                    names))
+            members = self.admin("namespace", "show", path)
+            self.assertEqual([f"app-{name}," in members for name in names], done)
 
     def test_it_asks_before_it_shuts_out_a_live_client(self):
         self.admin("create", "/used")
