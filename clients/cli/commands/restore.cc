@@ -92,6 +92,11 @@ std::string RestorePlanText(const RestorePlan& plan, const BackupSource& backup)
     absl::StrAppend(&text, "- The restore leaves out ", ServersText(plan.removed),
                     ", which only `pando member add` makes a member again.\n");
   }
+  if (!plan.new_members.empty()) {
+    absl::StrAppend(&text, "- The restore ADDS ", ServersText(plan.new_members),
+                    ", which the backup does not have. If you had removed that, stop it, and take\n"
+                    "  it out of --endpoints.\n");
+  }
   if (!plan.missing_voters.empty()) {
     absl::StrAppend(&text,
                     "- The restored ensemble will have FEWER VOTERS than the backup's, "

@@ -117,9 +117,7 @@ std::set<int64_t> FindRemovedServers(const Survey& survey) {
   if (led == survey.answers.end()) return removed;
   for (const Survey::Answer& one : survey.answers) {
     if (one.cluster() == 0 || one.cluster() == led->cluster()) continue;
-    const v1::ServerState& server = one.status.server();
-    if (server.not_serving().empty() || server.rival_cluster_id() != 0 ||
-        RowOf(led->status, one.id()).id() != 0 ||
+    if (one.status.server().not_serving().empty() || RowOf(led->status, one.id()).id() != 0 ||
         !model::IsOrReplaces(model::ClusterId(led->cluster()), model::ClusterId(one.cluster()))) {
       return {};
     }
@@ -129,13 +127,14 @@ std::set<int64_t> FindRemovedServers(const Survey& survey) {
 }
 
 std::string AdviceOnSplit(const Survey& survey) {
-  if (const std::set<int64_t> removed = FindRemovedServers(survey); !removed.empty()) {
-    return absl::StrCat("The ensemble that serves does not have ", ServersText(removed),
-                        " as a member. If that is meant, stop what still runs there, and take it "
-                        "out of --endpoints. Otherwise: ",
-                        CommandsThatDecide(survey));
-  }
-  if (const std::string commands = CommandsThatDecide(survey); !commands.empty()) {
+  if (std::string commands = CommandsThatDecide(survey); !commands.empty()) {
+    if (const std::set<int64_t> removed = FindRemovedServers(survey); !removed.empty()) {
+      commands =
+          absl::StrCat("The ensemble that serves does not have ", ServersText(removed),
+                       " as a member. If that is meant, stop what still runs there, and take "
+                       "it out of --endpoints. Otherwise you have to choose. ",
+                       commands);
+    }
     return absl::StrCat(commands,
                         " The servers in --lost set their data aside. If they run on copies from "
                         "a rehearsal, stop them instead.");

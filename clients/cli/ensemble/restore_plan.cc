@@ -132,11 +132,13 @@ bool IsBetterFirstServer(const Survey::Answer& a, const Survey::Answer& b) {
 }
 
 // `server` is no member in the data of `first`. Returns true if it was removed from that ensemble
-// or from a predecessor. A server that still serves runs an ensemble of its own, which the restore
-// has to end. An empty one may instead have missed an earlier restore, if the backup has it.
+// or from a predecessor. One that still serves a predecessor runs an ensemble of its own, which the
+// restore has to end. An empty one may instead have missed an earlier restore, if the backup has
+// it.
 bool WasRemoved(const Survey::Answer& server, const Survey::Answer& first,
                 const model::Membership& saved) {
   if (const model::ClusterId own(server.cluster()); own) {
+    if (server.cluster() == first.cluster()) return true;
     return !server.status.server().not_serving().empty() &&
            model::IsOrReplaces(model::ClusterId(first.cluster()), own);
   }
@@ -269,6 +271,12 @@ absl::StatusOr<RestorePlan> PlanRestore(const Survey& as_answered,
   }
   if (voters.empty()) AddListedServers(endpoints, &plan, &voters);
   if (plan.cluster() == 0) plan.missing_voters = FindMissingVoters(plan, saved);
+  for (const auto& [id, answer] : plan.servers) {
+    if (answer.cluster() == 0 && RowOf(first.status, id).id() == 0 && !saved.members.empty() &&
+        saved.Find(model::ServerId(static_cast<uint64_t>(id))) == nullptr) {
+      plan.new_members.insert(id);
+    }
+  }
   PANDO_RETURN_IF_ERROR(CheckSilentVoters(plan, voters, declared_lost));
   ChooseReplacedLast(voters, declared_lost, &plan);
   return plan;

@@ -33,6 +33,8 @@ struct RestorePlan {
   std::set<int64_t> left_out;
   // These servers have answered, but were removed from the ensemble. They stay out.
   std::set<int64_t> removed;
+  // The backup does not have these empty servers. Only the endpoints and the flags name them.
+  std::set<int64_t> new_members;
   // These other servers have voted in the backup's ensemble. No server has data that says what has
   // become of them, and they do not answer.
   std::set<int64_t> missing_voters;

@@ -86,7 +86,8 @@ class Handover(DoctorCase):
         self.succeeds("member", "rm", 3)
         removed = self.servers[2]
         self.pando("restore", "--yes", self.backup)
-        self.assertIn("does not have server 3 as a member", self.pando("doctor", check=False).stdout)
+        harness.wait_until(lambda: "does not have server 3 as a member" in self.pando(
+            "doctor", check=False).stdout, "the advice to stop it")
         removed.kill()
         shutil.rmtree(removed.data_dir)
         self.spawn([removed])
