@@ -72,8 +72,8 @@ class BehindProxy(harness.TestCase):
 
     def test_one_method_without_a_route_counts_as_no_server(self) -> None:
         # The first attempt fails at this proxy, and the second at the one behind it.
-        proxy = HaProxyWithDetours(self.folder, self.failing_once(DeadEnd.NOT_FOUND, "Get"), ["Get"],
-                                   self.dead_end().endpoint)
+        proxy = HaProxyWithDetours(self.folder, self.failing_once(DeadEnd.NOT_FOUND, "Get"),
+                                   ["Get"], self.dead_end().endpoint)
         self.addCleanup(proxy.close)
         done = self.pandod.pando("--endpoints", proxy.endpoint, "get", "/app", check=False)
         self.assertIn("may lack a route", done.stderr)

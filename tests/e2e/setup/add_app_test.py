@@ -72,12 +72,13 @@ class Applications(HostsCase):
         self.using("monitoring", "get", "/shop/config/pool", status=REFUSED)
 
     def test_of_two_commands_at_once_only_one_gets_the_path(self):
+        def add(name, path):
+            return self.pando("add-app", name, "--path", path, status=None)
+
         for path in "/first", "/second", "/third":
             names = [path[1:] + suffix for suffix in ("-a", "-b")]
             with concurrent.futures.ThreadPoolExecutor() as pool:
-                done = list(pool.map(
-                    lambda name, path=path: self.pando("add-app", name, "--path", path, status=None),
-                    names))
+                done = list(pool.map(add, names, [path] * 2))
             members = self.admin("namespace", "show", path)
             self.assertEqual([f"app-{name}," in members for name in names], done)
 
