@@ -105,6 +105,7 @@ void SimCommand::Plan(const cli::Survey& survey) {
   }
   if (options_.backup) {
     std::vector<std::string> endpoints;
+    endpoints.reserve(survey.answers.size());
     for (const cli::Survey::Answer& answer : survey.answers) endpoints.push_back(answer.address);
     const absl::StatusOr<cli::RestorePlan> plan =
         PlanRestore(survey, endpoints, options_.lost, MembersIn(*options_.backup));
