@@ -88,7 +88,9 @@ std::vector<Flag> AuthenticationFlags(Config& config) {
        Bind(&config.access.super_digest, SetSuperDigest,
             [&] { return SetOrNot(!config.access.super_digest.empty()); }),
        "The superuser, who bypasses all ACLs, as printed by 'pando acl digest USER'"},
-      {"super-subject", "SUBJECT", Bind(&config.access.super_subject, SetSuperSubject),
+      {"super-subject", "SUBJECT",
+       Bind(&config.access.super_subject, SetSuperSubject,
+            [&] { return config.access.super_subject; }),
        "Subject of the client certificates whose holders are superusers. A * stands for any name, "
        "as in the certificates of 'pando add-admin'"},
       {"digest-algorithm", "NAME",
